@@ -12,16 +12,12 @@ namespace mete {
 
 namespace {
 
+/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+constexpr double MIN_TASKS_EACH = 2;
 /** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
 constexpr int MAX_FILLINGS = 32;
 /** JavaScript's `Number.MAX_SAFE_INTEGER`. */
 constexpr double MAX_SLOTS = 9007199254740991.0;
-
-/** A reserve takes at most half of the slots. */
-double lessReserve(double slots, double reserve) {
-  const double free = std::min(slots, MAX_SLOTS);
-  return std::max(free - reserve, std::floor(free / 2));
-}
 
 }  // namespace
 
@@ -52,7 +48,7 @@ METE_NOINLINE bool Contention::mustDivide(int agent) {
   }
 
   if (supply_ != Supply::SHORT) return supply_ == Supply::CONTENDED;
-  return slots_.space.mix != Mix::NONE || slots_.space.atMost > leastAllowance_;
+  return slots_.needsMix(agent) || slots_.atMostOn(agent) > leastAllowance_;
 }
 
 void Contention::noteAllowances(int client) {
@@ -64,10 +60,9 @@ void Contention::noteAllowances(int client) {
   }
 }
 
-/** Reads the agent's slots; false if the allowances cannot fill them. */
+/** False if the allowances cannot fill the agent. */
 bool Contention::spendsSlots(int agent) {
-  const Space& space = slots_.read(agent);
-  allowedSlots_ -= space.mix == Mix::PAIR ? space.atMost : space.atLeast;
+  allowedSlots_ -= slots_.on(agent);
   return allowedSlots_ >= 0;
 }
 
@@ -126,25 +121,15 @@ Contention::Supply Contention::assessSupply() {
  * out of turn; so a reserve remains from which the other clients catch up. A later filling shares what is left.
  */
 double Contention::certainSlots() {
-  slots_.refine();
-
-  double atLeast = 0;
-  double atMost = 0;
-  for (const int32_t agent : slots_.pool) {
-    const Space& space = slots_.read(agent, LotFlag::RESERVED);
-    if (space.mix == Mix::ALL) continue;
-    atLeast += space.atLeast;
-    atMost += space.atMost;
-  }
-
-  const double gaps = doOthersWait() ? MAX_SLOTS : static_cast<double>(slots_.pool.size()) * (slots_.mostPerTask - 1);
-  return std::min(lessReserve(atLeast, gaps), lessReserve(atMost, gaps * static_cast<double>(competitors_.size())));
+  const double free = std::min(slots_.refine(), MAX_SLOTS);
+  const double gaps = static_cast<double>(slots_.pool.size()) * (slots_.mostPerTask - 1);
+  const double reserve = doOthersWait() ? free : gaps * static_cast<double>(competitors_.size());
+  return std::max(free - reserve, std::floor(free / 2));
 }
 
 Contention::Supply Contention::setAllowances(double freeSlots) {
   const double count = static_cast<double>(competitors_.size());
-  // Allowances save no offers unless the slots hold a task for each competitor.
-  if (freeSlots < count * slots_.mostPerTask) return Supply::CONTENDED;
+  if (freeSlots < MIN_TASKS_EACH * count * slots_.mostPerTask) return Supply::CONTENDED;
   if (++fillings_ > MAX_FILLINGS) return Supply::CONTENDED;
 
   for (const int32_t client : waiting) {

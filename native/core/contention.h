@@ -26,8 +26,6 @@ class Contention {
   /** The clients whose demand can be divided. The cycle lists them; some may have got all their tasks since. */
   std::vector<int32_t> waiting;
 
-  Slots& slots() { return slots_; }
-
   void beginStage(int stage, uint32_t salt);
 
   /** Whether the visited agent must be divided. Called once in a visit. */
@@ -36,8 +34,8 @@ class Contention {
   /** Call it after a change of the client's allowances. */
   void noteAllowances(int client);
 
-  /** Whether the division of the visited agent starts with the allowances. */
-  bool usesAllowances() const { return supply_ == Supply::SHORT && slots_.space.mix != Mix::ALL; }
+  /** Whether the division of the agent starts with the allowances. */
+  bool usesAllowances(int agent) const { return supply_ == Supply::SHORT && !slots_.needsMix(agent); }
 
  private:
   enum class Supply {

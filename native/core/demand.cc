@@ -108,7 +108,7 @@ bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mo
   tasks.clear();
   for (const TaskRequest& request : requests) {
     const bool isExcluded = isExcludedBy(excluded_, request.constraint, agent);
-    const double open = usesAllowances ? std::min(request.allowance, request.portion + maxTasks) : request.wanted;
+    const double open = usesAllowances ? request.allowance : request.wanted;
     double fitting = mode == CutMode::PORTION ? request.portion : open - request.portion;
     if (request.entries.empty() || isExcluded || (mode == CutMode::STEP && any)) fitting = 0;
     for (const TaskEntry& entry : request.entries) {

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <span>
 #include <vector>
 
@@ -115,8 +114,6 @@ class TaskCut {
   std::vector<double> tasks;
   /** Whether a step takes all that fits of an allowance, instead of one task. */
   bool usesAllowances = false;
-  /** Limits such a step. */
-  double maxTasks = std::numeric_limits<double>::infinity();
 
   /**
    * Fills `tasks`, and reduces the offer (plain amounts, and an amount for each lot) to what they need; false if none

@@ -12,10 +12,6 @@ namespace mete {
 
 namespace {
 
-/** With fewer competitors, or room for fewer of the largest tasks, a pair saves few offers and leaves larger gaps. */
-constexpr size_t MIN_PAIRED_CLIENTS = 4;
-constexpr double MIN_PAIRED_TASKS = 4;
-
 double greatestCommonDivisor(double a, double b) {
   return b > 0 ? greatestCommonDivisor(b, std::fmod(a, b)) : a;
 }
@@ -23,7 +19,6 @@ double greatestCommonDivisor(double a, double b) {
 }  // namespace
 
 void Slots::begin(const std::vector<int32_t>& competitors) {
-  amounts_.resize(tables_.roles.kinds);
   competitors_ = competitors;
   requests_.clear();
   for (const int32_t client : competitors) {
@@ -55,43 +50,26 @@ double Slots::countFree(double enough) {
 
     const auto excludes = [&](int constraint) { return isExcludedBy(tables_.excluded, constraint, agent); };
     if ((agents.agents[agent].bars & lacks) != 0 || std::ranges::any_of(constraints, excludes)) continue;
-    if (isDeclined(agent)) continue;
 
-    readAmounts(agent, LotFlag::RESERVED);
-    const double slots = fitting(size);
+    const double slots = isDeclined(agent) ? 0 : fitting(agent, size, LotFlag::RESERVED);
     if (slots > 0) pool.push_back(agent);
     free += slots;
   }
   return free;
 }
 
-void Slots::refine() {
+double Slots::refine() {
   bottleneck_ = findBottleneck();
   unit_ = 0;
   for (const TaskRequest* request : requests_) unit_ = greatestCommonDivisor(needOf(*request, bottleneck_), unit_);
   measure();
   hasShapes_ = size != leastSize_;
-}
 
-const Space& Slots::read(int agent, int ignored) {
-  const bool hasReservations = readAmounts(agent, ignored);
-  space.atLeast = fitting(size);
-  space.atMost = fitting(leastSize_);
-  space.mix = Mix::NONE;
-  if (!hasShapes_ || space.atLeast == space.atMost) return space;
-
-  int tightKinds = 0;
-  for (int k = 0; k < tables_.roles.kinds; k++) {
-    if (size[k] == 0 || amounts_[k] / size[k] >= space.atMost) continue;
-    tightKinds++;
-    space.tightKind = k;
-    space.tightAmount = amounts_[k];
+  double free = 0;
+  for (const int32_t agent : pool) {
+    if (!needsMix(agent)) free += fitting(agent, size, LotFlag::RESERVED);
   }
-
-  const bool canPair = tightKinds == 1 && bottleneck_ >= 0 && !hasReservations;
-  const bool pays = competitors_.size() >= MIN_PAIRED_CLIENTS && space.atLeast >= MIN_PAIRED_TASKS * mostPerTask;
-  space.mix = canPair && pays ? Mix::PAIR : Mix::ALL;
-  return space;
+  return free;
 }
 
 void Slots::measure() {
@@ -142,25 +120,18 @@ bool Slots::isDeclined(int agent) const {
   return false;
 }
 
-/** Fills `amounts_`. Returns whether the agent has reservations of a kind that the tasks need. */
-bool Slots::readAmounts(int agent, int ignored) {
+/** How often `slot` fits on an agent, without the lots that have one of the `ignored` flags. */
+double Slots::fitting(int agent, const std::vector<double>& slot, int ignored) const {
   const AgentTable& agents = tables_.agents;
-  std::copy_n(agents.plain(agent), agents.kinds, amounts_.begin());
-
-  bool hasReservations = false;
-  for (const EngineLot& lot : agents.lots(agent)) {
-    if (lot.amount <= 0 || size[lot.kind] == 0 || (lot.flags & NOT_FOR_TASKS) != 0) continue;
-    if ((lot.flags & LotFlag::RESERVED) != 0) hasReservations = true;
-    if ((lot.flags & ignored) == 0) amounts_[lot.kind] += lot.amount;
-  }
-  return hasReservations;
-}
-
-/** How often `slot` fits into `amounts_`. */
-double Slots::fitting(const std::vector<double>& slot) const {
   double times = std::numeric_limits<double>::infinity();
-  for (size_t k = 0; k < slot.size(); k++) {
-    if (slot[k] > 0) times = std::min(times, amounts_[k] / slot[k]);
+  for (int k = 0; k < agents.kinds; k++) {
+    if (slot[k] == 0) continue;
+
+    double amount = agents.plain(agent)[k];
+    for (const EngineLot& lot : agents.lots(agent)) {
+      if (lot.kind == k && (lot.flags & (NOT_FOR_TASKS | ignored)) == 0) amount += lot.amount;
+    }
+    times = std::min(times, amount / slot[k]);
   }
   return std::floor(times);
 }

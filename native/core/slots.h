@@ -15,29 +15,10 @@ namespace mete {
 
 struct EngineTables;
 
-/**
- * The requests that must share an agent so that no slots are stranded. A kind is tight if some tasks would exhaust it
- * before the slots. A pair of requests can balance one tight kind.
- */
-enum class Mix { NONE, PAIR, ALL };
-
-/** The free slots of one agent. */
-struct Space {
-  /** The slots that the most demanding tasks could fill, and those that the least demanding ones could. */
-  double atLeast = 0;
-  double atMost = 0;
-  Mix mix = Mix::NONE;
-  /** Valid for a pair. */
-  int tightKind = 0;
-  double tightAmount = 0;
-};
-
 class Slots {
  public:
   explicit Slots(EngineTables& tables) : tables_(tables) {}
 
-  /** The result of the last `read`. */
-  Space space;
   /** For each kind, the most that a task needs for one of its slots. */
   std::vector<double> size;
   /** The slots of the largest task. */
@@ -50,22 +31,27 @@ class Slots {
   /** Counts the free slots that every competitor may use, until there are `enough`. */
   double countFree(double enough);
 
-  /** Sizes the slots by the scarcest kind. */
-  void refine();
+  /** Sizes the slots by the scarcest kind. Returns the free slots of the pool, without the agents that need a mix. */
+  double refine();
 
   double perTask(const TaskRequest& request) const {
     return bottleneck_ < 0 ? 1 : needOf(request, bottleneck_) / unit_;
   }
 
-  /** Measures an agent, without the lots that have one of the `ignored` flags. */
-  const Space& read(int agent, int ignored = 0);
+  /** The free slots of an agent, including reserved ones. */
+  double on(int agent) const { return fitting(agent, size, 0); }
+
+  /** The slots that the least demanding tasks could fill on an agent. */
+  double atMostOn(int agent) const { return fitting(agent, leastSize_, 0); }
+
+  /** Whether the tasks of one request could exhaust a kind on the agent, and strand slots that others could fill. */
+  bool needsMix(int agent) const { return hasShapes_ && on(agent) < atMostOn(agent); }
 
  private:
   void measure();
   int findBottleneck() const;
   bool isDeclined(int agent) const;
-  bool readAmounts(int agent, int ignored);
-  double fitting(const std::vector<double>& slot) const;
+  double fitting(int agent, const std::vector<double>& slot, int ignored) const;
 
   EngineTables& tables_;
   /** For each kind, the least that a task needs for one of its slots. */
@@ -78,8 +64,6 @@ class Slots {
   std::vector<int32_t> competitors_;
   /** Valid until a demand is replaced, which no cycle does. */
   std::vector<const TaskRequest*> requests_;
-  /** What tasks can use of the agent that was read last. */
-  std::vector<double> amounts_;
 };
 
 }  // namespace mete

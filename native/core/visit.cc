@@ -2,7 +2,6 @@
 #include "core/visit.h"
 
 #include <algorithm>
-#include <limits>
 #include <span>
 
 #include "core/inlining.h"
@@ -25,8 +24,7 @@ Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters&
       counters_(counters),
       offering_(tables.roles, tables.agents, tables.ledger),
       taskCut_(options.kinds, tables.excluded),
-      division_(tables),
-      pairing_(contention.slots()) {}
+      division_(tables) {}
 
 bool Visit::beginStage(double run, int stage, uint32_t salt) {
   run_ = run;
@@ -108,7 +106,7 @@ void Visit::walk() {
 METE_NOINLINE void Visit::divide() {
   division_.begin(agent_);
   cutMode_ = CutMode::STEP;
-  if (contention.usesAllowances()) bookSteps(true);
+  if (contention.usesAllowances(agent_)) bookSteps(true);
   bookSteps(false);
 
   cutMode_ = division_.steps > 0 ? CutMode::PORTION : CutMode::ALL;
@@ -120,67 +118,30 @@ void Visit::bookSteps(bool usesAllowances) {
   const uint32_t salt = salt_;
   division_.admitAll();
   taskCut_.usesAllowances = usesAllowances;
-  while (hasAnythingWanted()) {
-    const uint32_t steps = division_.steps;
+  for (uint32_t step = division_.steps; step == division_.steps && hasAnythingWanted(); step++) {
     // Random sorters draw a new order for each step.
-    salt_ = salt + steps;
-    if (!usesAllowances || !booksPair()) walk();
+    salt_ = salt + step;
+    walk();
     anythingLeft_ = true;
-    if (division_.steps == steps) break;
   }
   salt_ = salt;
 }
 
-/** Books a step for each of the first two complementary requests; false if the agent needs or finds none. */
-bool Visit::booksPair() {
-  if (!pairing_.begin(agent_)) return false;
-
-  isPairing_ = true;
-  walk();
-  isPairing_ = false;
-  anythingLeft_ = true;
-  if (!pairing_.isComplete()) return false;
-
-  const uint32_t steps = division_.steps;
-  pairing_.solve();
-  bookPartner(pairing_.first);
-  bookPartner(pairing_.second);
-  return division_.steps > steps;
-}
-
-void Visit::bookPartner(const Partner& partner) {
-  const int role = tables_.roles.clients[partner.client].role;
-  if (!(partner.tasks > 0) || !offering_.beginRole(agent_, role, run_)) return;
-
-  taskCut_.maxTasks = partner.tasks;
-  if (shapesStep(role, partner.client)) division_.book(partner.client, offering_, taskCut_.tasks, run_);
-  taskCut_.maxTasks = std::numeric_limits<double>::infinity();
-}
-
-/** Books the client's next step, or considers it as a partner. Returns whether the walk ends. REQUIRES: `beginRole`. */
+/** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
 METE_NOINLINE bool Visit::takesStep(int role, int client) {
-  if (!shapesStep(role, client)) return false;
-
-  if (isPairing_) {
-    const auto step = std::ranges::find_if(taskCut_.tasks, [](double tasks) { return tasks > 0; });
-    pairing_.consider(client, tables_.demands.of(client)[step - taskCut_.tasks.begin()]);
-    if (!pairing_.isComplete()) return false;
-  } else {
-    division_.book(client, offering_, taskCut_.tasks, run_);
-  }
-  anythingLeft_ = false;
-  return true;
-}
-
-/** Shapes the client's next step of a division, or drops the client if none fits. REQUIRES: `beginRole`. */
-bool Visit::shapesStep(int role, int client) {
   if (client < 0 || division_.isDropped(client) || !tables_.demands.isDivisible(client)) return false;
 
   // The minimum and the filters concern the whole offer, which is at least as large as its first step.
   const bool fits = division_.hasPortion(client) ? shape(role, client, stage_) && fitsDemand(client)
                                                  : isEligible(client) && shapeFor(role, client, stage_);
-  if (!fits) division_.drop(client);
-  return fits;
+  if (!fits) {
+    division_.drop(client);
+    return false;
+  }
+
+  division_.book(client, offering_, taskCut_.tasks, run_);
+  anythingLeft_ = false;
+  return true;
 }
 
 /** Whether a walk over all roles is known to grant nothing. */

@@ -16,7 +16,6 @@
 #include "core/division.h"
 #include "core/grants.h"
 #include "core/offering.h"
-#include "core/pairing.h"
 #include "core/quota_ledger.h"
 #include "core/ready_clients.h"
 #include "core/refusals.h"
@@ -98,10 +97,7 @@ class Visit {
   void walk();
   void divide();
   void bookSteps(bool usesAllowances);
-  bool booksPair();
-  void bookPartner(const Partner& partner);
   bool takesStep(int role, int client);
-  bool shapesStep(int role, int client);
   bool hasAnythingWanted() const;
   bool isWorthOffering();
   void shuffleRoles();
@@ -156,9 +152,6 @@ class Visit {
   TaskCut taskCut_;
   CutMode cutMode_ = CutMode::ALL;
   Division division_;
-  Pairing pairing_;
-  /** Whether the walk looks for partners, instead of booking a step. */
-  bool isPairing_ = false;
   Shuffles shuffles_;
 };
 

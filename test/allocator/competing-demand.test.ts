@@ -202,21 +202,6 @@ for (const { name, factory } of ENGINES) {
     assert.deepEqual(cluster(Array<string>(100).fill(SMALL), A, B).tasks(), [300, 200]);
   });
 
-  test(`many complementary backlogs get exact shares with about two offers for each agent (${name})`, () => {
-    const users = times(10, (i) => ({ ...(i < 5 ? A : B), role: `r${i}` }));
-    const one = cluster(Array<string>(200).fill(LARGE), ...users);
-    const tasks = one.tasks();
-
-    assert.ok(
-      areClose(
-        tasks,
-        times(10, (i) => (i < 5 ? 1200 : 800)),
-      ),
-      tasks.join(),
-    );
-    assert.ok(one.offers.length <= 500, `${one.offers.length} offers`);
-  });
-
   test(`random demands get the tasks of the paper's algorithm, within one (${name})`, () => {
     for (let seed = 1; seed <= 300; seed++) {
       const decide = new Decisions(seed);
@@ -247,39 +232,17 @@ for (const { name, factory } of ENGINES) {
   });
 }
 
-interface Sizes {
-  readonly totals: readonly string[];
-  readonly counts: readonly number[];
-  readonly shapeCounts: readonly number[];
-  readonly minCompetitors: number;
-}
-
-const SMALL_AGENTS: Sizes = {
-  totals: ['cpus:4;mem:512', 'cpus:6;mem:256;ports:[1-3,7-8]', 'cpus:3;cpus(a):2;mem:512', 'cpus:17;mem:8192'],
-  counts: [2, 5, 50],
-  shapeCounts: [1, 4],
-  minCompetitors: 2,
-};
-
-/** Large enough for pairs of complementary requests. */
-const LARGE_AGENTS: Sizes = {
-  totals: ['cpus:24;mem:3000;ports:[1-60]', 'cpus:17;mem:8192;ports:[1-20]', 'cpus:20;cpus(a):2;mem:2500;ports:[1-60]'],
-  counts: [9, 500],
-  shapeCounts: [3, 4],
-  minCompetitors: 5,
-};
-
 /** The offers of three cycles on a random cluster with competing demands; some offers are declined. */
 function randomOffers(seed: number, allocator: Subject): string[] {
   const decide = new Decisions(seed);
-  const { totals, counts, shapeCounts, minCompetitors } = seed > 200 ? LARGE_AGENTS : SMALL_AGENTS;
+  const totals = ['cpus:4;mem:512', 'cpus:6;mem:256;ports:[1-3,7-8]', 'cpus:3;cpus(a):2;mem:512', 'cpus:17;mem:8192'];
   const shapes: Numbers[] = [{ cpus: 1, mem: 32 }, { cpus: 1, ports: 2 }, { cpus: 0.5, mem: 128 }, { cpus: 2 }];
-  const usedShapes = shapes.slice(0, decide.pick(shapeCounts));
+  const usedShapes = shapes.slice(0, decide.pick([1, 4]));
   const agents = times(1 + decide.below(12), () => decide.pick(totals));
-  const competitors = times(minCompetitors + decide.below(3), () => ({
+  const competitors = times(2 + decide.below(3), () => ({
     role: decide.pick(['a', 'a', 'b', 'b', 'c', 'a/x']),
     task: decide.pick(usedShapes),
-    count: decide.pick(counts),
+    count: decide.pick([2, 5, 50]),
     ...decide.partly({ gang: true, agentId: 'a0', priority: 1 }, 0.07),
   }));
 
@@ -299,7 +262,7 @@ function randomOffers(seed: number, allocator: Subject): string[] {
 }
 
 test('engines and oracle divide agents alike', () => {
-  for (let seed = 1; seed <= 220; seed++) {
+  for (let seed = 1; seed <= 200; seed++) {
     const decide = new Decisions(-seed);
     const options = {
       seed,

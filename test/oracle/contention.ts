@@ -14,7 +14,7 @@ function sum(values: readonly number[]): number {
 export class Contention {
   private competitors: Client[] = [];
   private supply: 'enough' | 'short' | 'contended' = 'enough';
-  slots = new Slots([], 0);
+  private slots = new Slots([]);
   /** The tasks that each request still wants when it has used up its allowance. */
   private beyondAllowance = new Map<OracleRequest, number>();
   private allowedSlots = 0;
@@ -34,7 +34,7 @@ export class Contention {
 
     const known = this.competitors;
     const now = waiting.filter((one) => known.includes(one) || wouldTake(one, this.stage) || wouldTake(one, 2));
-    const isUsedUp = this.supply === 'short' && this.allowedSlots < this.slots.expectedIn(agent.available);
+    const isUsedUp = this.supply === 'short' && this.allowedSlots < this.slots.atLeastIn(agent.available);
     if (isUsedUp || now.some((client) => !known.includes(client))) {
       this.competitors = now;
       this.supply = this.assess();
@@ -42,15 +42,15 @@ export class Contention {
     if (this.supply !== 'short') return this.supply === 'contended';
 
     const { slots } = this;
-    this.allowedSlots -= slots.expectedIn(agent.available);
+    this.allowedSlots -= slots.atLeastIn(agent.available);
     const couldExceed = (request: OracleRequest): boolean =>
       this.allowanceOf(request) < request.wanted &&
       this.allowanceOf(request) * slots.perTask(request) < slots.atMostIn(agent.available);
-    return slots.needsMix(agent.available) || this.requestsOf(this.competitors).some(couldExceed);
+    return slots.needsMix(agent) || this.requestsOf(this.competitors).some(couldExceed);
   }
 
-  usesAllowances({ available }: OracleAgent): boolean {
-    return this.supply === 'short' && (!this.slots.needsMix(available) || this.slots.tightIn(available) !== null);
+  usesAllowances(agent: OracleAgent): boolean {
+    return this.supply === 'short' && !this.slots.needsMix(agent);
   }
 
   allowanceOf(request: OracleRequest): number {
@@ -70,7 +70,7 @@ export class Contention {
     if (competitors.length < 2) return 'enough';
 
     const { totals } = cycle.state.roleSorter;
-    const slots = new Slots(this.requestsOf(competitors), competitors.length);
+    const slots = new Slots(this.requestsOf(competitors));
     this.slots = slots;
     const isOverQuota = [...slots.size].some(([name, size]) => totals.has(name) && this.exceedsQuota(name, size));
     const doOthersWait = cycle.allWaiting(0).some((client) => !cycle.divisible.includes(client));
@@ -82,20 +82,14 @@ export class Contention {
     if (sum(pool.map(freeOn)) >= tasks) return isOverQuota ? this.share(tasks) : 'enough';
 
     slots.refine([...totals.keys()], cycle.availableHeadroom);
-    const counted = pool
-      .filter(({ available }) => !slots.needsMix(available.unreserved()) || slots.tightIn(available) !== null)
-      .map(({ available }) => available.unreserved());
-    const atLeast = sum(counted.map((free) => slots.atLeastIn(free)));
-    const atMost = sum(counted.map((free) => slots.atMostIn(free)));
-
-    const gaps = doOthersWait ? Infinity : pool.length * (slots.mostPerTask - 1);
-    const less = (free: number, reserve: number): number => Math.max(free - reserve, Math.floor(free / 2));
-    return this.share(Math.min(less(atLeast, gaps), less(atMost, gaps * competitors.length)));
+    const free = sum(pool.filter((agent) => !slots.needsMix(agent)).map(freeOn));
+    const reserve = doOthersWait ? free : pool.length * (slots.mostPerTask - 1) * competitors.length;
+    return this.share(Math.max(free - reserve, Math.floor(free / 2)));
   }
 
   private share(free: number): typeof this.supply {
     const { competitors, cycle, salt, slots, stage } = this;
-    if (free < competitors.length * slots.mostPerTask || ++this.fillings > 32) return 'contended';
+    if (free < 2 * competitors.length * slots.mostPerTask || ++this.fillings > 32) return 'contended';
 
     const allowances = [...fill(cycle, competitors, { slots, free, stage, salt })];
     this.beyondAllowance = new Map(allowances.map(([request, tasks]) => [request, request.wanted - tasks]));

@@ -16,7 +16,6 @@ import { cutToDemand, firstUnmet, openTasks, type OracleRequest } from './demand
 import type { Client } from './filling.js';
 import type { OracleFramework } from './framework.js';
 import { collecting, gangOf, refresh } from './gangs.js';
-import { type Candidate, firstPair } from './pairing.js';
 import { isDefaultQuota } from './role-tree.js';
 import { canReceiveAgent, isAllocatable, isFiltered, lacksCapability, strip } from './rules.js';
 import type { OracleState } from './state.js';
@@ -269,54 +268,28 @@ function divide(
   let remaining = new Set(cycle.divisible);
   const steps: (Client & { readonly used: Resources })[] = [];
 
-  const inOrder = (): Iterable<Client> => clientsInOrder(cycle, agent, stage, (salt + steps.length) | 0);
-
-  const stepOf = (client: Client, allowances: Contention | null, maxTasks = Infinity): Choice | null => {
-    if (!remaining.has(client)) return null;
-
-    const step = nextStep(cycle, client, agent, stage, {
-      portion: portions.get(client)!,
-      atStart,
-      allowances,
-      maxTasks,
-    });
-    if (step === null) remaining.delete(client);
-    return step;
-  };
-
-  const books = (client: Client, step: Choice | null): boolean => {
-    if (step === null) return false;
-
-    step.tasks.forEach((count, i) => (portions.get(client)![i]! += count));
-    state.give(agent, client.framework.id, client.role, step.toOffer);
-    cycle.consume(client.role, step);
-    steps.push({ ...client, used: step.toOffer });
-    return true;
-  };
-
   const takeStep = (allowances: Contention | null): boolean => {
-    for (const client of inOrder()) if (books(client, stepOf(client, allowances))) return true;
+    for (const client of clientsInOrder(cycle, agent, stage, (salt + steps.length) | 0)) {
+      const portion = portions.get(client)!;
+      const step = remaining.has(client)
+        ? nextStep(cycle, client, agent, stage, { portion, atStart, allowances })
+        : null;
+      if (step === null) {
+        remaining.delete(client);
+        continue;
+      }
+
+      step.tasks.forEach((count, i) => (portion[i]! += count));
+      state.give(agent, client.framework.id, client.role, step.toOffer);
+      cycle.consume(client.role, step);
+      steps.push({ ...client, used: step.toOffer });
+      return true;
+    }
     return false;
   };
 
-  function* candidates(): Generator<Candidate> {
-    for (const client of inOrder()) {
-      const i = stepOf(client, contention)?.tasks.findIndex((count) => count > 0);
-      if (i === undefined) continue;
-
-      const request = client.framework.demands.get(client.role)![i]!;
-      yield { client, request, allowed: contention.allowanceOf(request) - portions.get(client)![i]! };
-    }
-  }
-
-  const takePair = (): boolean => {
-    const tight = contention.slots.tightIn(agent.available);
-    const pair = tight === null ? [] : firstPair(candidates(), contention.slots, tight);
-    return pair.map(([client, tasks]) => tasks > 0 && books(client, stepOf(client, contention, tasks))).includes(true);
-  };
-
   cycle.consumed = new Map(consumed);
-  if (contention.usesAllowances(agent)) while (takePair() || takeStep(contention));
+  if (contention.usesAllowances(agent)) while (takeStep(contention));
   remaining = new Set(cycle.divisible);
   while (takeStep(null)) state.note('task of a divided agent');
 
@@ -334,7 +307,6 @@ interface DryRun {
   readonly portion: readonly number[];
   readonly atStart: Resources;
   readonly allowances: Contention | null;
-  readonly maxTasks: number;
 }
 
 /** Tasks of the client's first request that fits: all that are allowed, or else one for each 4,096 that fit. */
@@ -343,7 +315,7 @@ function nextStep(
   client: Client,
   agent: OracleAgent,
   stage: number,
-  { portion, atStart, allowances, maxTasks }: DryRun,
+  { portion, atStart, allowances }: DryRun,
 ): Choice | null {
   const { framework, role } = client;
   const demand = framework.demands.get(role)!;
@@ -353,8 +325,7 @@ function nextStep(
 
   const open = cycle
     .openTasks(client, agent)
-    .map((count, i) => Math.min(count, allowances?.allowanceOf(demand[i]!) ?? count) - portion[i]!)
-    .map((count) => Math.min(count, maxTasks));
+    .map((count, i) => Math.min(count, allowances?.allowanceOf(demand[i]!) ?? count) - portion[i]!);
   const fitting = cutToDemand(demand, open, agent, shaped.all).tasks;
   const first = fitting.findIndex((count) => count > 0);
   if (first < 0) return null;

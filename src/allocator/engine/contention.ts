@@ -7,7 +7,6 @@
  */
 import type { EngineOptions } from './engine.js';
 import { Filling } from './filling.js';
-import { LotFlag } from './opcodes.js';
 import { Slots } from './slots.js';
 import type { EngineTables } from './tables.js';
 
@@ -16,6 +15,8 @@ interface Visit {
   wouldTake(client: number, stage: number): boolean;
 }
 
+/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+const MIN_TASKS_EACH = 2;
 /** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
 const MAX_FILLINGS = 32;
 
@@ -25,12 +26,6 @@ interface QuotaDemand {
   tasks: number;
   /** The tasks that stage 1 can serve from the role's guarantee. */
   guaranteedTasks: number;
-}
-
-/** A reserve takes at most half of the slots. */
-function lessReserve(slots: number, reserve: number): number {
-  const free = Math.min(slots, Number.MAX_SAFE_INTEGER);
-  return Math.max(free - reserve, Math.floor(free / 2));
 }
 
 export class Contention {
@@ -47,7 +42,7 @@ export class Contention {
    * - `contended`: every further agent of the stage is divided task by task.
    */
   private supply: 'enough' | 'short' | 'contended' = 'enough';
-  readonly slots: Slots;
+  private readonly slots: Slots;
   private readonly filling: Filling;
   private fillings = 0;
   /** The slots of the allowances, less those of the agents visited since. */
@@ -88,7 +83,7 @@ export class Contention {
     }
 
     if (this.supply !== 'short') return this.supply === 'contended';
-    return this.slots.space.mix !== 'none' || this.slots.space.atMost > this.leastAllowance;
+    return this.slots.needsMix(agent) || this.slots.atMostOn(agent) > this.leastAllowance;
   }
 
   /** Call it after a change of the client's allowances. */
@@ -101,15 +96,14 @@ export class Contention {
     }
   }
 
-  /** Whether the division of the visited agent starts with the allowances. */
-  usesAllowances(): boolean {
-    return this.supply === 'short' && this.slots.space.mix !== 'all';
+  /** Whether the division of the agent starts with the allowances. */
+  usesAllowances(agent: number): boolean {
+    return this.supply === 'short' && !this.slots.needsMix(agent);
   }
 
-  /** Reads the agent's slots; false if the allowances cannot fill them. */
+  /** False if the allowances cannot fill the agent. */
   private spendsSlots(agent: number): boolean {
-    const { atLeast, atMost, mix } = this.slots.read(agent);
-    this.allowedSlots -= mix === 'pair' ? atMost : atLeast;
+    this.allowedSlots -= this.slots.on(agent);
     return this.allowedSlots >= 0;
   }
 
@@ -168,25 +162,15 @@ export class Contention {
    */
   private certainSlots(): number {
     const { slots } = this;
-    slots.refine();
-
-    let atLeast = 0;
-    let atMost = 0;
-    for (const agent of slots.pool) {
-      const space = slots.read(agent, LotFlag.RESERVED);
-      if (space.mix === 'all') continue;
-      atLeast += space.atLeast;
-      atMost += space.atMost;
-    }
-
-    const gaps = this.doOthersWait() ? Infinity : slots.pool.length * (slots.mostPerTask - 1);
-    return Math.min(lessReserve(atLeast, gaps), lessReserve(atMost, gaps * this.competitors.length));
+    const free = Math.min(slots.refine(), Number.MAX_SAFE_INTEGER);
+    const gaps = slots.pool.length * (slots.mostPerTask - 1);
+    const reserve = this.doOthersWait() ? free : gaps * this.competitors.length;
+    return Math.max(free - reserve, Math.floor(free / 2));
   }
 
   private setAllowances(freeSlots: number): typeof this.supply {
     const { competitors } = this;
-    // Allowances save no offers unless the slots hold a task for each competitor.
-    if (freeSlots < competitors.length * this.slots.mostPerTask) return 'contended';
+    if (freeSlots < MIN_TASKS_EACH * competitors.length * this.slots.mostPerTask) return 'contended';
     if (++this.fillings > MAX_FILLINGS) return 'contended';
 
     for (const client of this.waiting) for (const request of this.tables.demands.of(client)) request.allowance = 0;

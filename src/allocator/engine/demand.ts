@@ -126,8 +126,6 @@ export class TaskCut {
   count = 0;
   /** Whether a step takes all that fits of an allowance, instead of one task. */
   usesAllowances = false;
-  /** Limits such a step. */
-  maxTasks = Infinity;
   private readonly left: Float64Array;
   private readonly needed: Float64Array;
 
@@ -184,7 +182,7 @@ export class TaskCut {
     this.count = 0;
     if (requests.length > this.tasks.length) this.tasks = new Float64Array(2 * requests.length);
     for (const { constraint, entries, wanted, portion, allowance } of requests) {
-      const open = this.usesAllowances ? Math.min(allowance, portion + this.maxTasks) : wanted;
+      const open = this.usesAllowances ? allowance : wanted;
       let fitting = mode === 'portion' ? portion : open - portion;
       if (entries.length === 0 || this.isExcluded(constraint, agent) || (mode === 'step' && any)) fitting = 0;
       for (const { kind, amount } of entries) {

@@ -8,32 +8,11 @@ import { type EngineRequest, needOf, NOT_FOR_TASKS } from './demand.js';
 import { LotFlag } from './opcodes.js';
 import type { EngineTables } from './tables.js';
 
-/** With fewer competitors, or room for fewer of the largest tasks, a pair saves few offers and leaves larger gaps. */
-const MIN_PAIRED_CLIENTS = 4;
-const MIN_PAIRED_TASKS = 4;
-
 function greatestCommonDivisor(a: number, b: number): number {
   return b > 0 ? greatestCommonDivisor(b, a % b) : a;
 }
 
-/** The free slots of one agent. */
-export class Space {
-  /** The slots that the most demanding tasks could fill, and those that the least demanding ones could. */
-  atLeast = 0;
-  atMost = 0;
-  /**
-   * The requests that must share the agent so that no slots are stranded. A kind is tight if some tasks would exhaust
-   * it before the slots. A pair of requests can balance one tight kind.
-   */
-  mix: 'none' | 'pair' | 'all' = 'none';
-  /** Valid for a pair. */
-  tightKind = 0;
-  tightAmount = 0;
-}
-
 export class Slots {
-  /** The result of the last `read`. */
-  readonly space = new Space();
   /** For each kind, the most that a task needs for one of its slots. */
   readonly size: Float64Array;
   /** The slots of the largest task. */
@@ -49,13 +28,10 @@ export class Slots {
   private unit = 0;
   private competitors: readonly number[] = [];
   private readonly requests: EngineRequest[] = [];
-  /** What tasks can use of the agent that was read last. */
-  private readonly amounts: Float64Array;
 
   constructor(private readonly tables: EngineTables) {
     this.size = new Float64Array(tables.roles.kinds);
     this.leastSize = new Float64Array(tables.roles.kinds);
-    this.amounts = new Float64Array(tables.roles.kinds);
   }
 
   begin(competitors: readonly number[]): void {
@@ -86,50 +62,44 @@ export class Slots {
     for (let agent = 0; agent < agents.capacity && free < enough; agent++) {
       if (!agents.stocked.has(agent) || !agents.hasAtLeast(agent, this.size)) continue;
       if ((agents.bars[agent]! & lacks) !== 0 || exclusions.some((set) => set.has(agent))) continue;
-      if (this.isDeclined(agent)) continue;
 
-      this.readAmounts(agent, LotFlag.RESERVED);
-      const slots = this.fitting(this.size);
+      const slots = this.isDeclined(agent) ? 0 : this.fitting(agent, this.size, LotFlag.RESERVED);
       if (slots > 0) this.pool.push(agent);
       free += slots;
     }
     return free;
   }
 
-  /** Sizes the slots by the scarcest kind. */
-  refine(): void {
+  /** Sizes the slots by the scarcest kind. Returns the free slots of the pool, without the agents that need a mix. */
+  refine(): number {
     this.bottleneck = this.findBottleneck();
     this.unit = 0;
     for (const request of this.requests) this.unit = greatestCommonDivisor(needOf(request, this.bottleneck), this.unit);
     this.measure();
     this.hasShapes = this.size.some((amount, k) => amount !== this.leastSize[k]);
+
+    let free = 0;
+    for (const agent of this.pool) if (!this.needsMix(agent)) free += this.fitting(agent, this.size, LotFlag.RESERVED);
+    return free;
   }
 
   perTask(request: EngineRequest): number {
     return this.bottleneck < 0 ? 1 : needOf(request, this.bottleneck) / this.unit;
   }
 
-  /** Measures an agent, without the lots that have one of the `ignored` flags. */
-  read(agent: number, ignored = 0): Space {
-    const { amounts, size, space } = this;
-    const hasReservations = this.readAmounts(agent, ignored);
-    space.atLeast = this.fitting(size);
-    space.atMost = this.fitting(this.leastSize);
-    space.mix = 'none';
-    if (!this.hasShapes || space.atLeast === space.atMost) return space;
+  /** The free slots of an agent, including reserved ones. */
+  on(agent: number): number {
+    return this.fitting(agent, this.size, 0);
+  }
 
-    let tightKinds = 0;
-    for (let k = 0; k < size.length; k++) {
-      if (size[k] === 0 || amounts[k]! / size[k]! >= space.atMost) continue;
-      tightKinds++;
-      space.tightKind = k;
-      space.tightAmount = amounts[k]!;
-    }
+  /** The slots that the least demanding tasks could fill on an agent. */
+  atMostOn(agent: number): number {
+    return this.fitting(agent, this.leastSize, 0);
+  }
 
-    const canPair = tightKinds === 1 && this.bottleneck >= 0 && !hasReservations;
-    const pays = this.competitors.length >= MIN_PAIRED_CLIENTS && space.atLeast >= MIN_PAIRED_TASKS * this.mostPerTask;
-    space.mix = canPair && pays ? 'pair' : 'all';
-    return space;
+  /** Whether the tasks of one request could exhaust a kind on the agent, and strand slots that others could fill. */
+  needsMix(agent: number): boolean {
+    return this.hasShapes && this.on(agent) < this.atMostOn(agent);
   }
 
   private measure(): void {
@@ -179,24 +149,19 @@ export class Slots {
     return false;
   }
 
-  /** Fills `amounts`. Returns whether the agent has reservations of a kind that the tasks need. */
-  private readAmounts(agent: number, ignored: number): boolean {
-    const { kinds, lots, plain } = this.tables.agents;
-    for (let k = 0; k < kinds; k++) this.amounts[k] = plain[agent * kinds + k]!;
-
-    let hasReservations = false;
-    for (const { amount, flags, kind } of lots[agent]!) {
-      if (amount <= 0 || this.size[kind] === 0 || (flags & NOT_FOR_TASKS) !== 0) continue;
-      if ((flags & LotFlag.RESERVED) !== 0) hasReservations = true;
-      if ((flags & ignored) === 0) this.amounts[kind]! += amount;
-    }
-    return hasReservations;
-  }
-
-  /** How often `size` fits into `amounts`. */
-  private fitting(size: Float64Array): number {
+  /** How often `size` fits on an agent, without the lots that have one of the `ignored` flags. */
+  private fitting(agent: number, size: Float64Array, ignored: number): number {
+    const { agents } = this.tables;
     let times = Infinity;
-    for (let k = 0; k < size.length; k++) if (size[k]! > 0) times = Math.min(times, this.amounts[k]! / size[k]!);
+    for (let k = 0; k < agents.kinds; k++) {
+      if (size[k] === 0) continue;
+
+      let amount = agents.plain[agent * agents.kinds + k]!;
+      for (const lot of agents.lots[agent]!) {
+        if (lot.kind === k && (lot.flags & (NOT_FOR_TASKS | ignored)) === 0) amount += lot.amount;
+      }
+      times = Math.min(times, amount / size[k]!);
+    }
     return Math.floor(times);
   }
 }

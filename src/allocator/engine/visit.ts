@@ -12,7 +12,6 @@ import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import { Offering } from './offering.js';
 import { LotFlag, NodeState } from './opcodes.js';
-import { Pairing, type Partner } from './pairing.js';
 import { type Shuffle, Shuffles } from './shuffle.js';
 import type { EngineTables } from './tables.js';
 
@@ -53,9 +52,6 @@ export class Visit {
   protected cutMode: CutMode = 'all';
   readonly contention: Contention;
   private readonly division: Division;
-  private readonly pairing: Pairing;
-  /** Whether the walk looks for partners, instead of booking a step. */
-  private isPairing = false;
 
   constructor(
     protected readonly tables: EngineTables,
@@ -67,7 +63,6 @@ export class Visit {
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
     this.contention = new Contention(tables, options, this);
     this.division = new Division(tables);
-    this.pairing = new Pairing(this.contention.slots);
   }
 
   /** False if the stage has no role to serve. */
@@ -149,7 +144,7 @@ export class Visit {
     const { division } = this;
     division.begin(this.agent);
     this.cutMode = 'step';
-    if (this.contention.usesAllowances()) this.bookSteps(true);
+    if (this.contention.usesAllowances(this.agent)) this.bookSteps(true);
     this.bookSteps(false);
 
     this.cutMode = division.steps > 0 ? 'portion' : 'all';
@@ -161,62 +156,17 @@ export class Visit {
     const { division, salt } = this;
     division.admitAll();
     this.taskCut.usesAllowances = usesAllowances;
-    while (this.hasAnythingWanted()) {
-      const { steps } = division;
+    for (let step = division.steps; step === division.steps && this.hasAnythingWanted(); step++) {
       // Random sorters draw a new order for each step.
-      this.salt = (salt + steps) | 0;
-      if (!usesAllowances || !this.booksPair()) this.walk();
+      this.salt = (salt + step) | 0;
+      this.walk();
       this.anythingLeft = true;
-      if (division.steps === steps) break;
     }
     this.salt = salt;
   }
 
-  /** Books a step for each of the first two complementary requests; false if the agent needs or finds none. */
-  private booksPair(): boolean {
-    const { division, pairing } = this;
-    if (!pairing.begin(this.agent)) return false;
-
-    this.isPairing = true;
-    this.walk();
-    this.isPairing = false;
-    this.anythingLeft = true;
-    if (!pairing.isComplete()) return false;
-
-    const { steps } = division;
-    pairing.solve();
-    this.bookPartner(pairing.first);
-    this.bookPartner(pairing.second);
-    return division.steps > steps;
-  }
-
-  private bookPartner({ client, tasks }: Partner): void {
-    const { offering, taskCut } = this;
-    const role = this.tables.roles.clientRole[client]!;
-    if (!(tasks > 0) || !offering.beginRole(this.agent, role, this.run)) return;
-
-    taskCut.maxTasks = tasks;
-    if (this.shapesStep(role, client)) this.division.book(client, offering, taskCut.tasks, this.run);
-    taskCut.maxTasks = Infinity;
-  }
-
-  /** Books the client's next step, or considers it as a partner. Returns whether the walk ends. REQUIRES: `beginRole`. */
+  /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
   private takesStep(role: number, client: number): boolean {
-    const { pairing, taskCut } = this;
-    if (!this.shapesStep(role, client)) return false;
-
-    if (this.isPairing) {
-      pairing.consider(client, this.tables.demands.of(client)[taskCut.tasks.findIndex((tasks) => tasks > 0)]!);
-      if (!pairing.isComplete()) return false;
-    } else {
-      this.division.book(client, this.offering, taskCut.tasks, this.run);
-    }
-    this.anythingLeft = false;
-    return true;
-  }
-
-  /** Shapes the client's next step of a division, or drops the client if none fits. REQUIRES: `beginRole`. */
-  private shapesStep(role: number, client: number): boolean {
     const { division } = this;
     if (client < 0 || division.isDropped(client) || !this.tables.demands.isDivisible(client)) return false;
 
@@ -224,8 +174,14 @@ export class Visit {
     const fits = division.hasPortion(client)
       ? this.shape(role, client, this.stage) && this.fitsDemand(client)
       : this.isEligible(client) && this.shapeFor(role, client, this.stage);
-    if (!fits) division.drop(client);
-    return fits;
+    if (!fits) {
+      division.drop(client);
+      return false;
+    }
+
+    division.book(client, this.offering, this.taskCut.tasks, this.run);
+    this.anythingLeft = false;
+    return true;
   }
 
   /** Whether a walk over all roles is known to grant nothing. */

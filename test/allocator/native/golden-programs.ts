@@ -291,14 +291,6 @@ function competingDemand(): string {
   want(0, 500, 2000, 100);
   want(1, 500, 3000, 200);
   script.step({ kind: 'cycle', run: 6, all: true });
-
-  // Complementary backlogs, which fill the agents in pairs.
-  script.apply(Op.ADD_NODE, 7, 3, 2, ACTIVE, 1, Op.SET_CLIENT, 2, 7, 0, 0, 0, 0, -1);
-  script.apply(Op.ADD_NODE, 8, 5, 2, ACTIVE, 1, Op.SET_CLIENT, 3, 8, 1, 0, 0, 0, -1);
-  for (let agent = 0; agent < 9; agent++) script.apply(Op.SET_AVAILABLE, agent, 90000, 180000, 0);
-  for (const client of [0, 2]) want(client, 500, 1000, 4000);
-  for (const client of [1, 3]) want(client, 500, 3000, 1000);
-  script.step({ kind: 'cycle', run: 7, all: true });
   return script.text();
 }
 
