@@ -58,7 +58,7 @@ const LEAST_RUNS_FOR_SHORTEST = 3;
  * `figures` is the number of all judged figures: the more there are, the likelier one is extreme by chance.
  *
  * A machine's noise only adds time, so shortest times vary far less than medians. They miss a cost that only some
- * repetitions have, so they pass no figure whose medians are likely to be beyond the threshold.
+ * repetitions have, so they pass no figure whose medians suggest such a cost.
  */
 export function judgeChange(change: Change, threshold: number, figures: number): Judgement {
   const usual = judgeRuns(change, threshold, figures);
@@ -66,7 +66,7 @@ export function judgeChange(change: Change, threshold: number, figures: number):
 
   if (change.shortest !== undefined && hasEnoughRuns && usual.outcome !== 'failed') {
     const { outcome, worsening } = judgeRuns({ ...change, ...change.shortest }, threshold, figures);
-    const isDecisive = outcome === 'failed' || (outcome === 'passed' && !usual.isLikelyBeyond);
+    const isDecisive = outcome === 'failed' || (outcome === 'passed' && !usual.isSuspect);
     if (isDecisive) return { outcome, worsening, basis: 'shortest' };
   }
 
@@ -74,7 +74,8 @@ export function judgeChange(change: Change, threshold: number, figures: number):
 }
 
 interface Finding extends Omit<Judgement, 'basis'> {
-  readonly isLikelyBeyond: boolean;
+  /** Whether the figure is likely to be beyond the threshold, or its mean is far beyond it. */
+  readonly isSuspect: boolean;
 }
 
 function judgeRuns(change: Change, threshold: number, figures: number): Finding {
@@ -88,11 +89,12 @@ function judgeRuns(change: Change, threshold: number, figures: number): Finding 
   const { mean, confidenceAbove } = differenceOf(before, after);
   const worsening = sign * Math.expm1(sign * mean);
   const isLikelyBeyond = confidenceAbove(allowed) >= CONFIDENCE;
+  const isSuspect = isLikelyBeyond || mean > allowed + Math.log(PASS_MARGIN);
 
   if (mean <= allowed) {
     const isEveryRunWithin = Math.max(...after) - Math.min(...before) <= allowed;
     const isBounded = confidenceAbove(allowed + Math.log(PASS_MARGIN)) <= 1 - CONFIDENCE;
-    return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening, isLikelyBeyond };
+    return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening, isSuspect };
   }
 
   const gross = Math.log(change.wasBusier ? GROSS_FACTOR.busier : GROSS_FACTOR.usual) - TINY;

@@ -48,6 +48,7 @@ test('the shortest times decide where medians are noisy, but hide no clear loss'
   assert.equal(outcomeOf([5, 10, 20], [8, 10, 20], slower), 'failed');
 
   assert.equal(outcomeOf([10, 10, 10], [15, 15, 15], equal), 'failed');
+  assert.equal(outcomeOf([5, 10, 20], [10, 20, 40], equal), 'inconclusive');
   assert.equal(outcomeOf([9, 10, 11], [14, 16, 19], equal), 'inconclusive');
   assert.equal(outcomeOf([10], [20], { shortest: { before: [5], after: [5] } }), 'inconclusive');
 });
