@@ -103,6 +103,6 @@ function judgeRuns(change: Change, threshold: number, figures: number): Finding 
   return {
     outcome: isGross || (isSignificant && !change.wasBusier) ? 'failed' : 'inconclusive',
     worsening,
-    isLikelyBeyond,
+    isSuspect,
   };
 }
