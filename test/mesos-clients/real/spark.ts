@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { orElse } from '../../../src/base/or-else.js';
 import { type AgentView, type FrameworkView, isNothing, startCluster } from '../../e2e/cluster.js';
 import { type LivingProcess, waitFor } from '../../e2e/ground.js';
 import { askDirectly, type MasterProcess, type Masters, startMasters } from '../../e2e/masters.js';
@@ -30,7 +31,9 @@ function killAgent(context: Context): void {
   const name = executor!.environment.split(directory)[1]!.split('/')[0]!;
   const isThere = ({ command, environment }: LivingProcess): boolean =>
     `${command} ${environment}`.includes(directory + name);
-  for (const { pid } of ground.processes().filter(isThere)) process.kill(pid, 'SIGKILL');
+
+  // A child may exit with its parent, before its own signal is sent.
+  for (const { pid } of ground.processes().filter(isThere)) orElse(() => process.kill(pid, 'SIGKILL'), false);
 }
 
 /** Waits until no framework is left and no agent has used or offered resources. */
