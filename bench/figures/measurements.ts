@@ -5,9 +5,17 @@ import { join } from 'node:path';
 
 export const FOLDER = 'docs/figures';
 
-const ORDINARY =
-  'load --agents 10000 --mix plain:10 --job-tasks 1 --rate 40 --warm-up 6secs --duration 14secs --allow-overload';
-const MESOS_FLOW = `${ORDINARY} --master-flag first-offers=0 --master-flag reoffer-interval=1secs`;
+const SHORT = '--warm-up 8secs --duration 18secs --allow-overload';
+const FEW = `load --agents 10000 --mix plain:10 --job-tasks 1 --rate 40 ${SHORT}`;
+const MANY = `load --agents 5000 --mix plain:2000 --job-tasks 1 --rate 500 ${SHORT}`;
+const POOLS =
+  "load --agents 2000 --agent-resources 'cpus:8;mem:16000' --task-cpus 2 --task-length 5secs --rate 0 --fill 0.8 " +
+  '--mix plain:10,filtering:10,reviving:10,spreading:10,slow:5,pooling:2 ' +
+  '--warm-up 30secs --duration 60secs --allow-overload';
+const QUOTAS = `load --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 --rate 500 ${SHORT}`;
+
+/** Flags that make a variant of a load test. */
+const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engine typescript' };
 
 /** `runs`: for a command that does not repeat its measurement itself. */
 export const MEASUREMENTS = {
@@ -18,9 +26,15 @@ export const MEASUREMENTS = {
     runs: 1,
   },
   capacity: { command: 'bench capacity --peers', runs: 1 },
-  flow: { command: ORDINARY, runs: 3 },
-  'flow-mesos': { command: MESOS_FLOW, runs: 3 },
-  'flow-mesos-typescript': { command: `${MESOS_FLOW} --engine typescript`, runs: 3 },
+  'flow-few': { command: FEW, runs: 3 },
+  'flow-few-mesos': { command: `${FEW} ${VARIANTS.mesos}`, runs: 3 },
+  'flow-many': { command: MANY, runs: 3 },
+  'flow-many-mesos': { command: `${MANY} ${VARIANTS.mesos}`, runs: 3 },
+  'flow-many-typescript': { command: `${MANY} ${VARIANTS.typescript}`, runs: 3 },
+  'flow-pools': { command: POOLS, runs: 3 },
+  'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
+  quotas: { command: QUOTAS, runs: 3 },
+  'quotas-typescript': { command: `${QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
   curves: { command: 'bench curves --peers --repeats 1', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
@@ -29,10 +43,8 @@ export const MEASUREMENTS = {
 
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
-export const FLOWS = ['flow', 'flow-mesos', 'flow-mesos-typescript'] as const;
-
-/** The measurements that the README shows. */
-export const HEADLINE: readonly MeasurementName[] = ['engines', 'capacity', ...FLOWS];
+/** The starts of the names of the measurements that the README shows. */
+export const HEADLINE = ['engines', 'capacity', 'flow', 'quotas'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];
@@ -44,7 +56,8 @@ export function measure(names: readonly MeasurementName[]): void {
   const runs = names.flatMap((name) => filesOf(name).map((file, round) => ({ ...MEASUREMENTS[name], file, round })));
   for (const { command, file } of runs.sort((a, b) => a.round - b.round)) {
     console.error(`mete ${command}`);
-    execFileSync(process.execPath, ['dist/bin/mete.js', ...command.split(' '), '--json', file], { stdio: 'inherit' });
+    const words = command.replaceAll("'", '').split(' ');
+    execFileSync(process.execPath, ['dist/bin/mete.js', ...words, '--json', file], { stdio: 'inherit' });
   }
 }
 

@@ -11,7 +11,7 @@ import type { ContenderName } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
 import { inPhase } from '../harness/report-overview.js';
 import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
-import { FLOWS, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
+import { type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
 
 const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
 
@@ -82,24 +82,52 @@ function capacity(): string {
   return capacityTable(runs, paths);
 }
 
+/** A figure of a load test's steady phase, over all runs. */
+function steadyFigure(name: MeasurementName, key: string): Estimate {
+  return estimate([resultsOf<LoadResult>(name).map(({ steady }) => steady[key]!)]);
+}
+
+function startsText(name: MeasurementName): string {
+  const starts = steadyFigure(name, 'launchesPerSecond');
+  return `${valueText(starts.median, '')} ${spreadText(starts)}`;
+}
+
+const LOAD_COLUMNS = ['starts a second', 'wait p50', 'p99', "master's cpus"];
+
+function loadCells(name: MeasurementName): string[] {
+  const waits = ['p50', 'p99'].map((rank) => timeText(steadyFigure(name, `startupLatencyMs.${rank}`)));
+  const cpus = steadyFigure(name, 'masterCpus');
+  return [startsText(name), ...waits, `${cpus.median.toFixed(2)} ${spreadText(cpus)}`];
+}
+
 function flows(): string {
-  const titles = ["mete's", 'as in Mesos', 'as in Mesos, TypeScript engine'];
-  const rows = FLOWS.map((name, i) => {
-    const figure = (key: string): Estimate => estimate([resultsOf<LoadResult>(name).map(({ steady }) => steady[key]!)]);
-    const cpus = figure('masterCpus');
-    const times = ['startupLatencyMs.p50', 'startupLatencyMs.p99', 'allocationMs'].map(figure);
-    return [titles[i]!, `${cpus.median.toFixed(2)} ${spreadText(cpus)}`, ...times.map(timeText)];
-  });
-  return markdownTable(['flow of offers', "master's cpus", 'start p50', 'p99', 'allocation cycle, p99'], rows);
+  const cases = [
+    ['10 frameworks, 10,000 agents', 'flow-few'],
+    ['2,000 frameworks, 5,000 agents', 'flow-many'],
+    ['47 frameworks with 2 pools, 2,000 busy agents', 'flow-pools'],
+  ] as const;
+  const rows = cases.flatMap(([title, name]) => [
+    [title, ...loadCells(name)],
+    ["… with Mesos' flow", ...loadCells(`${name}-mesos`)],
+  ]);
+  return markdownTable(['', ...LOAD_COLUMNS], rows);
+}
+
+function masterEngines(): string {
+  const cases = [
+    ['2,000 frameworks: C++', 'flow-many'],
+    ['… TypeScript', 'flow-many-typescript'],
+    ['2,000 roles with quotas: C++', 'quotas'],
+    ['… TypeScript', 'quotas-typescript'],
+  ] as const;
+  const rows = cases.map(([title, name]) => [title, ...loadCells(name)]);
+  return markdownTable(['5,000 agents', ...LOAD_COLUMNS], rows);
 }
 
 function bursts(): string {
   const cellsOf = (name: MeasurementName): string[] => {
-    const results = resultsOf<LoadResult>(name);
-    const figure = (key: string): Estimate => estimate([results.map(({ steady }) => steady[key]!)]);
-    const starts = figure('launchesPerSecond');
-    const latencies = [figure('taskLatencyMs.p50'), figure('taskLatencyMs.p99')];
-    return [`${valueText(starts.median, '')} ${spreadText(starts)}`, ...latencies.map(timeText)];
+    const latencies = ['p50', 'p99'].map((rank) => timeText(steadyFigure(name, `taskLatencyMs.${rank}`)));
+    return [startsText(name), ...latencies];
   };
 
   return markdownTable(
@@ -142,6 +170,7 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   mainSteps,
   capacity,
   flows,
+  masterEngines,
   bursts,
   memory,
   workers,

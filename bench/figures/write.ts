@@ -13,7 +13,9 @@ const EXIT_USAGE = 64;
 const { values, positionals: words } = parseArgs({ options: { redraw: { type: 'boolean' } }, allowPositionals: true });
 const names = Object.keys(MEASUREMENTS) as MeasurementName[];
 const matches = (name: MeasurementName, word: string): boolean =>
-  word === 'headline' ? HEADLINE.includes(name) : name.startsWith(word) || MEASUREMENTS[name].command.includes(word);
+  word === 'headline'
+    ? HEADLINE.some((start) => name.startsWith(start))
+    : name.startsWith(word) || MEASUREMENTS[name].command.includes(word);
 
 const unknown = words.find((word) => !names.some((name) => matches(name, word)));
 if (unknown !== undefined) {
