@@ -48,7 +48,7 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
 
 /**
  * Returns the changed clients, and clears that set. A waiting client with offer filters stays in the set, because
- * nothing tells the scheduler when a filter expires.
+ * the scheduler is not notified when a filter expires.
  */
 function takeClients(state: AllocatorState): Client[] {
   const { scheduler } = state;

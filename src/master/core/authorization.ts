@@ -94,7 +94,7 @@ const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthoriz
 /**
  * Whether tasks should run under the principal's task account instead of `login`, the submitter's local user name. True
  * if the ACL `run_tasks` does not permit `login`, but the task account is permitted. If the ACL permits root, the
- * result is always false: replacing the login could then run tasks as root although nobody asked for that.
+ * result is always false: replacing the login could then run tasks as root without an explicit request.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;

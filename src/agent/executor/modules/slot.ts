@@ -115,7 +115,7 @@ export class Slot {
 
   /**
    * A termination that arrives while the inspector evaluates code in the thread (heap-probe.ts) ends only that code, and
-   * the interrupted task goes on. So it is repeated until the thread has exited.
+   * the interrupted task continues. So termination is retried until the thread has exited.
    */
   private async terminate(): Promise<void> {
     // Each attempt adds a listener, and native code may block a thread for long.

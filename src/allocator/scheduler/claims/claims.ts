@@ -181,7 +181,7 @@ function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: r
   const pools = poolsFor(cache, shape, row);
   const kept = left.map(() => 0);
 
-  // If the claim waits for a GPU and nobody knows when one becomes free, do not keep the agent's cpus idle meanwhile. A
+  // If the claim waits for a GPU whose release time is unknown, do not keep the agent's cpus idle meanwhile. A
   // GPU that is in use by a task with a time limit counts as free here, because it is certain to be released.
   const isOnlySpecial =
     claim.kind === 'start' &&

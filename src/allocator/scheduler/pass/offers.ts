@@ -112,7 +112,7 @@ export class Starts {
   }
 
   /**
-   * Tells the engine what the clients that got offers in this pass still want. Call it after the last offer of the
+   * Sends the engine the remaining demand of clients served in this pass. Call it after the last offer of the
    * pass.
    */
   finish(): void {

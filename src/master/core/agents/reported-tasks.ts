@@ -173,7 +173,7 @@ function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[])
 }
 
 /**
- * Returns a predicate that tells whether the agent sends a task's TASK_STARTING and TASK_RUNNING only once. That is the
+ * Returns a predicate for whether the agent sends a task's TASK_STARTING and TASK_RUNNING only once. That is the
  * case if the framework has opted out of acknowledging them. Both the master's and the agent's copy of the
  * FrameworkInfo are checked, because the framework may have changed the setting while the agent was disconnected.
  */

@@ -34,7 +34,7 @@ const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
 };
 
 /**
- * Applies an input to a client's state machine, and tells the engine how many offers the client may now get. For the
+ * Applies an input to a client's state machine, and updates the client's offer limit in the engine. For the
  * inputs `paused` and `at-quota`, `untilMs` is the time at which that state ends.
  */
 export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {

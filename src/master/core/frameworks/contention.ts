@@ -1,5 +1,5 @@
 /**
- * Tells frameworks that hold leases whether other frameworks wait with a stated demand. The holders then return their
+ * Notifies lease holders whether other frameworks wait with a stated demand. The holders then return their
  * leases and idle executors early. This is voluntary; only preemption takes resources by force.
  */
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';

@@ -151,7 +151,7 @@ function limitGroup(acceptance: Acceptance, operation: OperationMessage): Operat
 }
 
 /**
- * Finishes an ACCEPT: tells the allocator of changed reservations and volumes, and returns the unused resources. The
+ * Finishes an ACCEPT: updates reservations and volumes in the allocator, and returns the unused resources. The
  * offer filter applies only to unchanged resources, so that a new reservation or volume can be offered at once.
  */
 export function recoverRemaining(state: MasterState, acceptance: Acceptance, filters: Filters): void {

@@ -361,7 +361,7 @@ function makeInverseOffer(
   return { ...ids, url: urlOf(agent), unavailability };
 }
 
-/** Tells the allocator that an inverse offer is no longer outstanding, although the framework has not answered it. */
+/** Marks an inverse offer as no longer outstanding in the allocator, although the framework has not answered it. */
 export function withdrawInverseOffer(state: MasterState, { agent, framework, notice }: InverseOffer): void {
   if (notice !== undefined || agent.unavailability === null) return;
   state.allocator.updateInverseOffer(agent.id, framework.id, null);

@@ -1,7 +1,7 @@
 /**
  * Time limits of tasks, on which the scheduler's promises rely (docs/run/plan.md). A task on an offer of the scheduler
  * gets its request's duration as `max_completion_time`. A backfilled task must also end by the claim's start. The
- * allocator is told the deadline of every task with a time limit.
+ * allocator receives the deadline of every task with a time limit.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';
 import { requestOfTask } from '../../../allocator/scheduler/requests/records.js';
@@ -68,7 +68,7 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Tells the allocator when the launched tasks will end at the latest. The resources of an executor keep the end time
+ * Reports the deadlines of the launched tasks to the allocator. The resources of an executor keep the end time
  * that was recorded for the offer.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {

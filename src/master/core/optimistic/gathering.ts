@@ -14,7 +14,7 @@ import { EXCLUSIVE_MS, type Gathering } from './records.js';
 const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
-/** Gathering that restarts after a backoff ends after this time, even if the client never reaches its fair share. */
+/** Gathering that restarts after a backoff ends after this time plus `extraHoldMs`, even below the fair share. */
 const ATTEMPT_MS = 60_000;
 
 function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): Gathering | undefined {
