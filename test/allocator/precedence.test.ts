@@ -113,7 +113,7 @@ for (const engine of ENGINES) {
       });
       const next = nextOffered(cluster);
       const best = leaves[clients.findIndex(({ frameworkId }) => frameworkId === next)]!;
-      const before = clients.filter((_, n) => tree.isBefore(tree.holdings(), leaves[n]!, 0, best, 0));
+      const before = clients.filter((_, n) => tree.isBefore(tree.copyHeld(), leaves[n]!, 0, best, 0));
       assert.deepEqual(before, [], `seed ${seed}: ${next} gets the offer`);
     }
   });

@@ -61,7 +61,7 @@ function waitingRequests({ scheduler }: AllocatorState, client: Client): Request
   for (const queue of scheduler.cache?.queuesOf.get(client.role) ?? []) {
     if (queue.client !== client) continue;
 
-    for (const taskClass of queue.classes) if (taskClass.hasRoom !== false) requests.push(taskClass.sample);
+    for (const taskClass of queue.classes) if (taskClass.hasCapacity !== false) requests.push(taskClass.sample);
   }
   return requests;
 }

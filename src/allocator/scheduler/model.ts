@@ -149,7 +149,7 @@ export interface TaskClass extends Shape {
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
   running: Map<string, number> | null;
   /** Whether the first request would fit once all batch work has ended. Computed on demand; null until then. */
-  hasRoom: boolean | null;
+  hasCapacity: boolean | null;
   /** Whether the next scan must try all agents. Otherwise it tries only those in `SchedulerCache.opened`. */
   needsFullSearch: boolean;
   /**

@@ -14,7 +14,7 @@ import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from '
 import { type LayoutFields, type Queue, type QueueFields, requestOfTask } from './requests/records.js';
 import type { PromisedStart } from './table.js';
 import { explainQueued, type QueueExplanation } from './views/explain.js';
-import { type LayoutRoom, roomForLayout } from './views/layout-room.js';
+import { type LayoutCapacity, capacityForLayout } from './views/layout-capacity.js';
 import { positionsOf } from './views/positions.js';
 import { entryOf, type PlannedStartView, viewOf } from './views/view.js';
 
@@ -164,9 +164,9 @@ export class QueueCalls {
   }
 
   /** How much of a request with a layout an idle cluster could run. Throws MeteError if the request is invalid. */
-  compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutRoom {
+  compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutCapacity {
     const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
-    return roomForLayout(this.state, role, record, layout);
+    return capacityForLayout(this.state, role, record, layout);
   }
 
   /** Throws MeteError (INTERNAL) if the records of the scheduler contradict each other. For tests and simulations. */

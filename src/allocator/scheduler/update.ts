@@ -4,7 +4,7 @@ import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { updateKept } from './claims/claims.js';
 import { restoreClaims, saveClaims } from './claims/saved-claims.js';
-import { roomOn } from './cluster/filters.js';
+import { capacityOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
 import { rankRows } from './cluster/ranks.js';
 import { addRow, readRow, removeRow } from './cluster/rows.js';
@@ -200,8 +200,8 @@ function updateStated(state: AllocatorState, cache: SchedulerCache, client: Clie
 function reviewClasses(state: AllocatorState, cache: SchedulerCache, reshaped: readonly Row[]): void {
   for (const taskClass of cache.classes.values()) {
     if (state.scheduler.isOutdated || taskClass.mayAvoid) reviewClass(state, cache, taskClass);
-    else if (taskClass.hasRoom !== false || reshaped.some((row) => roomOn(cache, taskClass, row) > 0))
-      taskClass.hasRoom = null;
+    else if (taskClass.hasCapacity !== false || reshaped.some((row) => capacityOn(cache, taskClass, row) > 0))
+      taskClass.hasCapacity = null;
   }
 }
 

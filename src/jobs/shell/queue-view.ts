@@ -128,7 +128,7 @@ export class QueueView {
     const { tasks } = spec;
     const own = tasks === undefined ? { count } : { count: tasks.count, resources: needsOfTask(tasks) };
     const request = requestFromMessage({ ...requestOf(spec), ...own });
-    const { agents, room, least } = this.master.allocator.queue.compareLayout(role, request, layout);
+    const { agents, capacity, least } = this.master.allocator.queue.compareLayout(role, request, layout);
 
     if (agents < count) {
       const text = `it needs ${counted(count, 'agent')} at the same time; the cluster has ${agents} that are suitable`;
@@ -138,7 +138,9 @@ export class QueueView {
 
     const isCapped = agents > layout.maxAgents!;
     const limit = isCapped ? `with at most ${counted(layout.maxAgents!, 'agent')}, ` : '';
-    return { text: `it needs room for ${own.count} tasks at the same time; ${limit}the cluster has room for ${room}` };
+    return {
+      text: `it needs room for ${own.count} tasks at the same time; ${limit}the cluster has room for ${capacity}`,
+    };
   }
 
   /** Null if the quota limit of the role allows so many tasks at the same time. */

@@ -49,7 +49,7 @@ import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 import { acknowledge, statusUpdate } from './tasks/status-updates.js';
 import { subscribe, updateInPlace } from './frameworks/subscribe.js';
 import { updateAgent } from './agents/update.js';
-import { refuteClaims, dropClaim } from './agents/identity.js';
+import { refuseClaimantsOnPong, dropClaimant } from './agents/identity.js';
 import { noteIdentity } from './agents/record.js';
 
 type Handler<Owner, Call> = (state: MasterState, owner: Owner, call: Call, effects: MasterEffect[]) => void;
@@ -95,7 +95,7 @@ const AGENT_CALLS: {
   PONG: (state, agent, { lineage }, effects) => {
     pong(agent);
     if (lineage !== undefined) noteIdentity(state, agent, effects, lineage);
-    refuteClaims(state, agent, effects);
+    refuseClaimantsOnPong(state, agent, effects);
     cancelRemoval(state, agent.id);
   },
 };
@@ -109,7 +109,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
   failover: (state, id, effects) => failoverTimedOut(state, id as FrameworkId, effects),
   silence: (state, id, effects) => silenceTimerFired(state, id as FrameworkId, effects),
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
-  claim: (state, link, effects) => dropClaim(state, Number(link), effects),
+  claim: (state, link, effects) => dropClaimant(state, Number(link), effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
 };

@@ -17,7 +17,7 @@ interface TopRole {
 }
 
 /** The amounts that each node holds, at the index `node * number of kinds + kind`. */
-export type Holdings = Float64Array;
+export type HeldByNode = Float64Array;
 
 export class ShareTree {
   /** For each leaf node: the path of nodes from its top-level role down to the leaf. */
@@ -92,13 +92,13 @@ export class ShareTree {
     );
   }
 
-  /** A copy of the current holdings, for a simulation to change. */
-  holdings(): Holdings {
+  /** A copy of what each node holds now, for a simulation to change. */
+  copyHeld(): HeldByNode {
     return Float64Array.from(this.held);
   }
 
   /** Adds or removes the resources of tasks. */
-  move(held: Holdings | number[], leaf: number, amounts: ArrayLike<number>, sign: number): void {
+  move(held: HeldByNode | number[], leaf: number, amounts: ArrayLike<number>, sign: number): void {
     const { length } = this.kinds;
     for (const node of this.paths[leaf]!) {
       for (let kind = 0; kind < length; kind++) held[node * length + kind]! += sign * amounts[kind]!;
@@ -109,7 +109,7 @@ export class ShareTree {
    * Whether leaf `a` is served before leaf `b` in fair-share order. At equal shares, the leaf with fewer grants is
    * first.
    */
-  isBefore(held: Holdings, a: number, grantsA: number, b: number, grantsB: number): boolean {
+  isBefore(held: HeldByNode, a: number, grantsA: number, b: number, grantsB: number): boolean {
     const one = this.paths[a]!;
     const other = this.paths[b]!;
     let level = 0;
@@ -118,7 +118,7 @@ export class ShareTree {
   }
 
   /** Whether quota allows the client to start a task of the size `need`. `free` has the cluster's unused resources. */
-  allows(held: Holdings, leaf: number, need: Amounts, free: Amounts): boolean {
+  allows(held: HeldByNode, leaf: number, need: Amounts, free: Amounts): boolean {
     if (this.tops.length === 0) return true;
     const { length } = this.kinds;
     const [top] = this.paths[leaf]!;
@@ -145,7 +145,7 @@ export class ShareTree {
     return own === undefined ? undefined : this.kinds.find((_, kind) => need[kind]! > own.limits[kind]!);
   }
 
-  private shareOf(held: Holdings, node: number): number {
+  private shareOf(held: HeldByNode, node: number): number {
     const dominant = dominantShare(held, this.totals, node * this.kinds.length);
     return weightedShare(dominant, this.usages[node]!, this.weights[node]!);
   }

@@ -28,7 +28,7 @@ import type { History } from './history.js';
 import type { AllocatorBatches } from './allocator-batches.js';
 import type { RecordOfLink } from './link-record.js';
 import type { Flow, OfferHistory, Recipient } from './flow/records.js';
-import type { Holding, OptimisticState } from './optimistic/records.js';
+import type { OfferState, OptimisticState } from './optimistic/records.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
@@ -84,7 +84,7 @@ export interface Framework {
   /** When the framework last got an offer; null if this master has made it none. */
   lastOfferMs: number | null;
   readonly offerHistory: OfferHistory;
-  readonly holding: Holding<Offer>;
+  readonly offerState: OfferState<Offer>;
   /** By role: the state for pacing the framework's offers (flow/recipients.ts). Roles with stated demand have none. */
   readonly recipients: Map<string, Recipient>;
   /** When the framework's latest call arrived, and how many of its calls the rate limit is currently delaying. */

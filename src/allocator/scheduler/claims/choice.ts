@@ -3,7 +3,7 @@
  * claim finds too few agents, younger claims may take no agent that would suit the older claim. So no claim starves.
  */
 import type { AllocatorState } from '../../state.js';
-import { groupOf, hasRoom, roomOn } from '../cluster/filters.js';
+import { groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { amountsOn, claimsOnQuota, exceedsLimit, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
 import type { SchedulerCache, Claim, TaskClass, Placement, Row, Shape } from '../model.js';
@@ -39,7 +39,7 @@ export function spareSearches({ rows }: SchedulerCache): number {
  * for it, and its quota would allow it to start.
  */
 export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): boolean {
-  return hasRoom(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
+  return hasCapacity(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
 }
 
 /**
@@ -69,7 +69,7 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
     if (holder === claim) return true;
     if (holder !== undefined && (holder.awaitsAgents || !outranks(owner, holder.owner))) return false;
 
-    return !waiting.some((other) => roomOn(cache, other, row) > 0);
+    return !waiting.some((other) => capacityOn(cache, other, row) > 0);
   };
   const isPreferred = (row: Row): boolean => row.parts.length > 0 && holderOf(row) === claim;
   return {
@@ -106,7 +106,7 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
   if (!(doublings >= 0) || search.count > 1) return [];
 
   const others = cache.rows.filter(
-    (row) => row !== first && roomOn(cache, search.taskClass, row) > 0 && search.isAllowed(row),
+    (row) => row !== first && capacityOn(cache, search.taskClass, row) > 0 && search.isAllowed(row),
   );
   return others.length === 0 ? [] : [{ row: others[doublings % others.length]!, tasks: 1 }];
 }
@@ -247,7 +247,7 @@ function fitsBy(
   };
 
   return parts.every(({ row, tasks }) => {
-    if (byMs === Infinity) return roomOn(cache, taskClass, row) >= tasks;
+    if (byMs === Infinity) return capacityOn(cache, taskClass, row) >= tasks;
 
     let inTime = 0;
     search.count = tasks;

@@ -10,7 +10,7 @@ import type { Quantities } from '../../../resources/quantities.js';
 import type { AllocatorState } from '../../state.js';
 import { tasksWith } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
-import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
+import { isShortOf, quotaLeftOf } from '../cluster/quotas.js';
 import { freeAfterLimits } from '../cluster/rows.js';
 import type { SchedulerCache, Claim, ClaimPart } from '../model.js';
 
@@ -59,7 +59,7 @@ export function updateLending({ scheduler }: AllocatorState, cache: SchedulerCac
     const blocked = parts.filter((part) => isBlocked(cache, part)).length;
     if (blocked > 0 && (taskClass.gangSize > 1 || blocked === parts.length)) return true;
 
-    return lacksQuota && isShortOf(cache, quotaRoomOf((later ??= afterLimits(cache)), taskClass, []), taskClass);
+    return lacksQuota && isShortOf(cache, quotaLeftOf((later ??= afterLimits(cache)), taskClass, []), taskClass);
   };
 
   for (const claim of claims) {

@@ -1,7 +1,7 @@
 /** For tasks that do not fit now, finds the agents on which they can start soonest. Used for claims and estimates. */
 import { groupBy } from '../../../base/group-by.js';
 import { insertionPoint } from '../../../base/insertion-point.js';
-import { afterMaintenance, groupOf, roomOn } from '../cluster/filters.js';
+import { afterMaintenance, groupOf, capacityOn } from '../cluster/filters.js';
 import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { tasksWith } from '../cluster/needs.js';
 import { countsAgents, pack } from '../cluster/packing.js';
@@ -120,7 +120,7 @@ export function visitSlots(
   const pools = poolsFor(cache, taskClass, row);
   if (boundMs < Infinity && !mayFitBy(taskClass, row, pools, boundMs)) return;
 
-  const most = Math.min(search.count, roomOn(cache, taskClass, row));
+  const most = Math.min(search.count, capacityOn(cache, taskClass, row));
   if (most === 0 || !search.isAllowed(row)) return;
 
   const free = freeFor(taskClass, row, pools);

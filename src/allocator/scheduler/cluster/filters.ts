@@ -105,7 +105,7 @@ export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: numb
 }
 
 /**
- * How many tasks of the class's first request can start on an agent now. `quotaRoom` is the role's remaining quota for
+ * How many tasks of the class's first request can start on an agent now. `quotaLeft` is the role's remaining quota for
  * each resource in `Shape.kinds`, or null if no quota applies.
  */
 export function tasksNow(
@@ -113,7 +113,7 @@ export function tasksNow(
   taskClass: TaskClass,
   row: Row,
   nowMs: number,
-  quotaRoom: readonly number[] | null,
+  quotaLeft: readonly number[] | null,
 ): number {
   const { kinds, least } = taskClass;
   const pools = poolsFor(cache, taskClass, row);
@@ -123,7 +123,7 @@ export function tasksNow(
     let sum = 0;
     for (const pool of pools) {
       const usable = usableAt(row, pool + kinds![i]!, taskClass, nowMs);
-      sum += pool === 0 && quotaRoom !== null ? Math.min(usable, quotaRoom[i]!) : usable;
+      sum += pool === 0 && quotaLeft !== null ? Math.min(usable, quotaLeft[i]!) : usable;
     }
     if (sum < least[i]!) return 0;
 
@@ -177,7 +177,7 @@ export function tasksOnEmpty(cache: SchedulerCache, shape: Shape, row: Row, besi
 }
 
 /** How many more tasks of the class the agent could run once all batch work there has ended. */
-export function roomOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): number {
+export function capacityOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): number {
   const tasks = tasksOnEmpty(cache, taskClass, row, true);
   return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
@@ -186,7 +186,7 @@ export function roomOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): n
  * Lists the agents on which tasks fit, with the number of tasks that fit on each. Returns one list for each group of
  * agents, such as a rack (see `groupOf`).
  */
-export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
+export function candidateGroups(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
   const groups = new Map<string, Placement[]>();
   for (const row of rows) {
     const tasks = tasksOn(row);
@@ -201,7 +201,8 @@ export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) =
 
 /** Whether these agents can hold one task of the shape, or its whole gang. */
 export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
-  if (countsAgents(shape)) return roomsOf(shape, rows, tasksOn).some((rooms) => pack(shape, rooms) !== null);
+  if (countsAgents(shape))
+    return candidateGroups(shape, rows, tasksOn).some((candidates) => pack(shape, candidates) !== null);
 
   const sums = new Map<string, number>();
   for (const row of rows) {
@@ -218,12 +219,12 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
 }
 
 /** Whether the class's first request would fit once all batch work in the cluster has ended. The result is cached. */
-export function hasRoom(cache: SchedulerCache, taskClass: TaskClass): boolean {
+export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolean {
   // The cached result is not invalidated when a port becomes free. So always recompute it for tasks that need fixed
   // ports.
-  if (taskClass.ports.length > 0) taskClass.hasRoom = null;
+  if (taskClass.ports.length > 0) taskClass.hasCapacity = null;
 
-  return (taskClass.hasRoom ??= isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row)));
+  return (taskClass.hasCapacity ??= isEnough(taskClass, cache.rows, (row) => capacityOn(cache, taskClass, row)));
 }
 
 /**
@@ -250,7 +251,7 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
  * not delay a job that waits for a GPU of that agent.
  */
 export function competes(cache: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
-  return roomOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
+  return capacityOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
 }
 
 /**

@@ -10,18 +10,18 @@ export function countsAgents({ layout, gangSize }: Shape): boolean {
 }
 
 /**
- * Spreads the gang over the first agents in `rooms`, using as few as possible. Returns null if the gang does not fit,
+ * Spreads the gang over the first agents in `candidates`, using as few as possible. Returns null if the gang does not fit,
  * or if the layout does not allow that number of agents.
  */
-export function packFirst({ layout, gangSize }: Shape, rooms: readonly Placement[]): Placement[] | null {
+export function packFirst({ layout, gangSize }: Shape, candidates: readonly Placement[]): Placement[] | null {
   const { min = 1, max = Infinity } = layout?.agents ?? {};
   let count = 0;
   let sum = 0;
-  while (count < rooms.length && (sum < gangSize || count < min)) sum += rooms[count++]!.tasks;
+  while (count < candidates.length && (sum < gangSize || count < min)) sum += candidates[count++]!.tasks;
   if (sum < gangSize || count < min || count > max) return null;
 
   // This must match how the job controller later distributes the tasks over the offered agents.
-  const chosen = sortedNaturally(rooms.slice(0, count), ({ row }) => row.hostname);
+  const chosen = sortedNaturally(candidates.slice(0, count), ({ row }) => row.hostname);
   const limits = chosen.map(({ tasks }) => tasks);
   return spreadOver(gangSize, limits).map((tasks, at) => ({ row: chosen[at]!.row, tasks }));
 }
@@ -29,12 +29,12 @@ export function packFirst({ layout, gangSize }: Shape, rooms: readonly Placement
 /**
  * Places a gang on as few agents as its layout allows. First tries, in order, the agents that are large enough for an
  * even split of the tasks. Then tries the largest agents, which finds a placement if any exists. REQUIRES: at least one
- * task fits on each agent in `rooms`.
+ * task fits on each agent in `candidates`.
  */
-export function pack(shape: Shape, rooms: readonly Placement[]): Placement[] | null {
+export function pack(shape: Shape, candidates: readonly Placement[]): Placement[] | null {
   const part = Math.ceil(shape.gangSize / (shape.layout?.agents?.min ?? 1));
-  const roomy = rooms.filter(({ tasks }) => tasks >= part);
-  const largestFirst = (): Placement[] => rooms.toSorted((a, b) => b.tasks - a.tasks);
+  const largeEnough = candidates.filter(({ tasks }) => tasks >= part);
+  const largestFirst = (): Placement[] => candidates.toSorted((a, b) => b.tasks - a.tasks);
 
-  return packFirst(shape, roomy) ?? packFirst(shape, largestFirst());
+  return packFirst(shape, largeEnough) ?? packFirst(shape, largestFirst());
 }

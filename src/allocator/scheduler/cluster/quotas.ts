@@ -8,7 +8,7 @@ import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
 import type { SchedulerCache, Claim, Entry, TaskClass, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { mayBorrow, roomsOf, suits, tasksOnEmpty } from './filters.js';
+import { mayBorrow, candidateGroups, suits, tasksOnEmpty } from './filters.js';
 import { needOn } from './needs.js';
 import { pack, packFirst } from './packing.js';
 import { poolsFor, sumOf } from './pools.js';
@@ -55,10 +55,13 @@ export function amountsOn(cache: SchedulerCache, shape: Shape, placements: reado
 }
 
 /** Sorts agents by size, smallest first. Tasks that take whole agents use the least quota in this order. */
-export function smallestFirst(cache: SchedulerCache, shape: Shape, rooms: readonly Placement[]): Placement[] {
-  const sized = rooms.map((room) => ({ room, sizes: amountsOn(cache, shape, [{ row: room.row, tasks: 1 }]) }));
+export function smallestFirst(cache: SchedulerCache, shape: Shape, candidates: readonly Placement[]): Placement[] {
+  const sized = candidates.map((candidate) => ({
+    candidate,
+    sizes: amountsOn(cache, shape, [{ row: candidate.row, tasks: 1 }]),
+  }));
   sized.sort((a, b) => a.sizes.reduce((order, size, at) => order || size - b.sizes[at]!, 0));
-  return sized.map(({ room }) => room);
+  return sized.map(({ candidate }) => candidate);
 }
 
 /**
@@ -71,9 +74,9 @@ export function startAmounts(cache: SchedulerCache, shape: Shape): readonly numb
   if (layout.start?.scan === cache.scan) return layout.start.amounts;
 
   const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(cache, shape, row, true) : 0);
-  const packed = roomsOf(shape, cache.rows, tasksOn).map((rooms) => {
-    const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(cache, shape, rooms)) : null;
-    return smallest ?? pack(shape, rooms);
+  const packed = candidateGroups(shape, cache.rows, tasksOn).map((candidates) => {
+    const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(cache, shape, candidates)) : null;
+    return smallest ?? pack(shape, candidates);
   });
 
   const placements = packed.find((some) => some !== null);
@@ -116,11 +119,11 @@ export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, 
 }
 
 /** The remaining quota for each of `shape.kinds`, minus what these claims need; null if no quota applies. */
-export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
+export function quotaLeftOf(cache: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
   const { quotaRole, kinds } = shape;
   const quota = cache.quotas.get(quotaRole);
 
-  const room = (kinds ?? []).map((kind) => {
+  const quotaLeft = (kinds ?? []).map((kind) => {
     const headroom = headroomOf(cache, kind, quotaRole);
     let belowLimit = quota === undefined ? Infinity : quota.limits[kind]! - quota.used[kind]!;
     let surplus = headroom === 0 ? Infinity : cache.free[kind]! - headroom;
@@ -133,33 +136,33 @@ export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonl
     const guaranteed = quota === undefined ? 0 : quota.guarantees[kind]! - quota.used[kind]!;
     return Math.max(0, Math.min(belowLimit, Math.max(surplus, guaranteed)));
   });
-  return room.every((amount) => amount === Infinity) ? null : room;
+  return quotaLeft.every((amount) => amount === Infinity) ? null : quotaLeft;
 }
 
 /** The remaining quota for a request that starts now, minus what other claims need; null if no quota applies. */
-export function quotaRoomNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
+export function quotaLeftNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
   // Once the start time of its own claim has come, the request need not leave quota for other claims. The quota was
   // saved for this request: every task that started after the claim was made had to leave it unused.
   const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
-  return quotaRoomOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
+  return quotaLeftOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
 }
 
-/** Whether the remaining quota `room` is too small for the shape's next task or gang. Ignores reservations. */
-export function isShortOf(cache: SchedulerCache, room: readonly number[] | null, shape: Shape): boolean {
-  return room !== null && startAmounts(cache, shape).some((amount, at) => amount > room[at]!);
+/** Whether the remaining quota `quotaLeft` is too small for the shape's next task or gang. Ignores reservations. */
+export function isShortOf(cache: SchedulerCache, quotaLeft: readonly number[] | null, shape: Shape): boolean {
+  return quotaLeft !== null && startAmounts(cache, shape).some((amount, at) => amount > quotaLeft[at]!);
 }
 
 /** Whether starting a task of the shape `second` would use quota for which the task class `first` is waiting. */
 export function competesForQuota(cache: SchedulerCache, first: TaskClass, second: Shape, nowMs: number): boolean {
-  const room = quotaRoomNow(cache, first.entries[0]!, first, nowMs);
-  if (room === null) return false;
+  const quotaLeft = quotaLeftNow(cache, first.entries[0]!, first, nowMs);
+  if (quotaLeft === null) return false;
 
   const needs = startAmounts(cache, first);
   return first.kinds!.some((kind, at) => {
-    const isLacking = needs[at]! > room[at]! && second.kinds!.includes(kind);
+    const isLacking = needs[at]! > quotaLeft[at]! && second.kinds!.includes(kind);
     return isLacking && (first.quotaRole === second.quotaRole || headroomOf(cache, kind, first.quotaRole) > 0);
   });
 }
@@ -170,7 +173,7 @@ export function competesForQuota(cache: SchedulerCache, first: TaskClass, second
  * held back for the guarantees of other roles.
  */
 export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
-  if (cache.quotas.size === 0 || !isShortOf(cache, quotaRoomOf(cache, shape, claims), shape)) return 0;
+  if (cache.quotas.size === 0 || !isShortOf(cache, quotaLeftOf(cache, shape, claims), shape)) return 0;
 
   const quota = cache.quotas.get(shape.quotaRole);
   if (quota === undefined) return Infinity;
@@ -187,7 +190,7 @@ export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readon
       later.used[kind]! -= amounts[kind]!;
       future.free[kind]! += amounts[kind]!;
     }
-    if (!isShortOf(cache, quotaRoomOf(future, shape, claims), shape)) return endMs;
+    if (!isShortOf(cache, quotaLeftOf(future, shape, claims), shape)) return endMs;
   }
   return Infinity;
 }

@@ -42,14 +42,14 @@ export class Candidates {
   }
 
   /** The agents with enough free resources for one task. Classes with equal task sizes share the result. */
-  withRoomFor({ sizeKey, kinds, least }: TaskClass): Candidates {
+  withEnoughFor({ sizeKey, kinds, least }: TaskClass): Candidates {
     this.bySize ??= new Map();
     const known = this.bySize.get(sizeKey);
     if (known !== undefined) return known;
 
-    const hasRoom = ({ free }: Row): boolean =>
+    const hasEnoughFree = ({ free }: Row): boolean =>
       least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
-    const selected = new Candidates(this.kinds, this.known, hasRoom, this);
+    const selected = new Candidates(this.kinds, this.known, hasEnoughFree, this);
     this.bySize.set(sizeKey, selected);
     return selected;
   }

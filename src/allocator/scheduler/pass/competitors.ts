@@ -13,7 +13,7 @@ import type { Client } from '../../model.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { withoutRank } from '../../demand/priorities.js';
-import { roomOn } from '../cluster/filters.js';
+import { capacityOn } from '../cluster/filters.js';
 import type { SchedulerCache, Entry, TaskClass, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
 import { NEEDED_BY_TASKS, pathOf } from './open-offers.js';
@@ -92,7 +92,7 @@ export class Competitors {
 
       for (const index of agents) {
         const row = cache.rowOf.get(index);
-        if (row !== undefined && roomOn(cache, taskClass, row) > 0) return true;
+        if (row !== undefined && capacityOn(cache, taskClass, row) > 0) return true;
       }
     }
     return false;

@@ -132,7 +132,7 @@ export class Scan {
     const end = placements.map((placement) => this.occupy(entry, placement)).reduce(combined);
     entry.left -= taskClass.gangSize;
     this.search.starts++;
-    if (taskClass.maxPerAgent < Infinity) taskClass.hasRoom = null;
+    if (taskClass.maxPerAgent < Infinity) taskClass.hasCapacity = null;
 
     const claim = claimOf(entry);
     if (claim !== null) this.fulfil(claim, share);

@@ -1,9 +1,9 @@
 /** Finds the agents on which a request can start now. A request that did not fit before retries only changed agents. */
-import { groupOf, roomsOf, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
+import { groupOf, candidateGroups, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
 import { poolsFor, sumOfPools } from '../cluster/pools.js';
-import { isShortOf, quotaRoomNow, smallestFirst } from '../cluster/quotas.js';
+import { isShortOf, quotaLeftNow, smallestFirst } from '../cluster/quotas.js';
 import type { SchedulerCache, TaskClass, Placement, Row } from '../model.js';
 import { Candidates } from './candidates.js';
 
@@ -50,8 +50,8 @@ export class AgentSearch {
     }
   }
 
-  private tasksOn(taskClass: TaskClass, row: Row, quotaRoom: readonly number[] | null): number {
-    const tasks = tasksNow(this.cache, taskClass, row, this.nowMs, quotaRoom);
+  private tasksOn(taskClass: TaskClass, row: Row, quotaLeft: readonly number[] | null): number {
+    const tasks = tasksNow(this.cache, taskClass, row, this.nowMs, quotaLeft);
     return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
@@ -82,26 +82,26 @@ export class AgentSearch {
     const { cache, nowMs } = this;
     if (taskClass.kinds === null || !(taskClass.needsFullSearch || this.opened.mayFit(taskClass))) return NOWHERE;
 
-    const quotaRoom = quotaRoomNow(cache, taskClass.entries[0]!, taskClass, nowMs);
+    const quotaLeft = quotaLeftNow(cache, taskClass.entries[0]!, taskClass, nowMs);
     // A task that ends on any agent frees quota. So a class that quota restricts must retry all agents next time.
-    const isShort = isShortOf(cache, quotaRoom, taskClass);
-    if (isShort || (quotaRoom !== null && taskClass.layout !== null)) this.limited.add(taskClass);
+    const isShort = isShortOf(cache, quotaLeft, taskClass);
+    if (isShort || (quotaLeft !== null && taskClass.layout !== null)) this.limited.add(taskClass);
     if (isShort && cache.reservedRows === 0) return NOWHERE;
 
-    const first = this.firstFit(taskClass, quotaRoom);
+    const first = this.firstFit(taskClass, quotaLeft);
     if (first === null) return NOWHERE;
     if (taskClass.gangSize === 1)
-      return [{ row: taskClass.isService ? this.bestSpread(taskClass, first, quotaRoom) : first, tasks: 1 }];
+      return [{ row: taskClass.isService ? this.bestSpread(taskClass, first, quotaLeft) : first, tasks: 1 }];
 
     const placements =
-      taskClass.layout === null ? this.placeGang(taskClass, quotaRoom) : this.packGang(taskClass, quotaRoom);
+      taskClass.layout === null ? this.placeGang(taskClass, quotaLeft) : this.packGang(taskClass, quotaLeft);
 
     // Nothing becomes free in this scan, so a gang that does not fit is not tried again.
     if (placements.length === 0) taskClass.search!.at = taskClass.search!.rows.length;
     return placements;
   }
 
-  private firstFit(taskClass: TaskClass, quotaRoom: readonly number[] | null): Row | null {
+  private firstFit(taskClass: TaskClass, quotaLeft: readonly number[] | null): Row | null {
     const { cache } = this;
     const candidates = taskClass.needsFullSearch ? this.allFor(taskClass) : this.opened;
     if (!candidates.mayFit(taskClass)) return null;
@@ -109,7 +109,7 @@ export class AgentSearch {
     const isNew = taskClass.search?.scan !== cache.scan;
     if (isNew) {
       const needsOneRow = taskClass.gangSize === 1 && !taskClass.isService && cache.reservedRows === 0;
-      const own = needsOneRow ? candidates.withRoomFor(taskClass) : candidates;
+      const own = needsOneRow ? candidates.withEnoughFor(taskClass) : candidates;
       const rows = needsOneRow ? own.known : this.inOrder(taskClass, own);
       taskClass.search = { scan: cache.scan, rows, at: 0, extend: () => own.extend() };
     }
@@ -119,7 +119,7 @@ export class AgentSearch {
     const from = search.at;
     for (; hasNext(); search.at++) {
       const row = search.rows[search.at]!;
-      if (this.tasksOn(taskClass, row, quotaRoom) > 0) return row;
+      if (this.tasksOn(taskClass, row, quotaLeft) > 0) return row;
     }
 
     if (isNew || search.at > from) candidates.tighten(this.starts);
@@ -138,8 +138,8 @@ export class AgentSearch {
    * Chooses the agent with the fewest instances of the service. In a tie, it prefers an agent on which resources are
    * kept for the service's restart.
    */
-  private bestSpread(taskClass: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
-    const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaRoom) > 0;
+  private bestSpread(taskClass: TaskClass, first: Row, quotaLeft: readonly number[] | null): Row {
+    const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaLeft) > 0;
 
     const places = taskClass.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
     let best = places.find(({ row }) => fits(row))?.row ?? first;
@@ -160,30 +160,30 @@ export class AgentSearch {
    * Places a gang's tasks on the first agents on which they fit. If the gang must stay within one group of agents, such
    * as a rack (`near`), it gets the first group with capacity for all its tasks.
    */
-  private placeGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
+  private placeGang(taskClass: TaskClass, quotaLeft: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;
-    const groups = new Map<string, { left: number; placements: Placement[]; quotaRoom: number[] | null }>();
+    const groups = new Map<string, { left: number; placements: Placement[]; quotaLeft: number[] | null }>();
 
     for (const row of this.inOrder(taskClass, this.allFor(taskClass))) {
-      if (this.tasksOn(taskClass, row, quotaRoom) === 0) continue;
+      if (this.tasksOn(taskClass, row, quotaLeft) === 0) continue;
 
       const name = groupOf(taskClass, row);
       const group = groups.get(name) ?? {
         left: taskClass.gangSize,
         placements: [],
-        quotaRoom: quotaRoom?.slice() ?? null,
+        quotaLeft: quotaLeft?.slice() ?? null,
       };
       groups.set(name, group);
 
-      const tasks = Math.min(group.left, this.tasksOn(taskClass, row, group.quotaRoom));
+      const tasks = Math.min(group.left, this.tasksOn(taskClass, row, group.quotaLeft));
       if (tasks === 0) continue;
 
       group.placements.push({ row, tasks });
       group.left -= tasks;
       if (group.left === 0) return group.placements;
 
-      const taken = group.quotaRoom === null ? [] : amountsFor(cache, taskClass, { row, tasks }, nowMs);
-      group.quotaRoom = group.quotaRoom?.map((room, i) => room - taken[taskClass.kinds![i]!]!) ?? null;
+      const taken = group.quotaLeft === null ? [] : amountsFor(cache, taskClass, { row, tasks }, nowMs);
+      group.quotaLeft = group.quotaLeft?.map((left, i) => left - taken[taskClass.kinds![i]!]!) ?? null;
     }
     return NOWHERE;
   }
@@ -192,20 +192,20 @@ export class AgentSearch {
    * Places a gang with a layout on as few agents as possible. If that placement exceeds the role's quota, the smallest
    * agents are tried instead: a gang that takes whole agents uses less quota there.
    */
-  private packGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
+  private packGang(taskClass: TaskClass, quotaLeft: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;
-    const tasksOn = (row: Row): number => this.tasksOn(taskClass, row, quotaRoom);
+    const tasksOn = (row: Row): number => this.tasksOn(taskClass, row, quotaLeft);
     const fitsQuota = (placements: readonly Placement[]): boolean => {
       const taken = placements.map((placement) => amountsFor(cache, taskClass, placement, nowMs));
-      return taskClass.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaRoom![at]!);
+      return taskClass.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaLeft![at]!);
     };
 
-    for (const rooms of roomsOf(taskClass, this.inOrder(taskClass, this.allFor(taskClass)), tasksOn)) {
-      const packed = pack(taskClass, rooms);
+    for (const candidates of candidateGroups(taskClass, this.inOrder(taskClass, this.allFor(taskClass)), tasksOn)) {
+      const packed = pack(taskClass, candidates);
       if (packed === null) continue;
-      if (quotaRoom === null || fitsQuota(packed)) return packed;
+      if (quotaLeft === null || fitsQuota(packed)) return packed;
 
-      const smallest = packFirst(taskClass, smallestFirst(cache, taskClass, rooms));
+      const smallest = packFirst(taskClass, smallestFirst(cache, taskClass, candidates));
       if (smallest !== null && fitsQuota(smallest)) return smallest;
     }
     return NOWHERE;

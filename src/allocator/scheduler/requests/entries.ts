@@ -8,7 +8,7 @@ import { isPlanned } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
-import { isEnough, roomOn } from '../cluster/filters.js';
+import { isEnough, capacityOn } from '../cluster/filters.js';
 import type { SchedulerCache, Entry, TaskClass, Shape } from '../model.js';
 import { delayOf } from '../order.js';
 import { joinClass, type ClassKeys, leaveClass } from './task-classes.js';
@@ -94,7 +94,7 @@ export function putEntry(state: AllocatorState, cache: SchedulerCache, client: C
   }
 
   const taskClass = moveToClass(cache, entry);
-  if (isUpdatedFramework || isUnique(record) || taskClass.hasRoom === null) reviewClass(state, cache, taskClass);
+  if (isUpdatedFramework || isUnique(record) || taskClass.hasCapacity === null) reviewClass(state, cache, taskClass);
   return entry;
 }
 
@@ -139,7 +139,7 @@ export function removeEntry(cache: SchedulerCache, serial: number): void {
 export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): void {
   const { record, client } = taskClass.entries[0]!;
   taskClass.needsFullSearch = true;
-  taskClass.hasRoom = null;
+  taskClass.hasCapacity = null;
   if (!isQueued(record)) {
     taskClass.excluded = declinedAgents(state, client, record);
     return;
@@ -161,7 +161,7 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   for (const ids of [failing, avoided, ...failedOn.map((id) => [id]).reverse()]) {
     const before = taskClass.avoided;
     taskClass.avoided = new Set([...before, ...ids]);
-    if (!isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row))) taskClass.avoided = before;
+    if (!isEnough(taskClass, cache.rows, (row) => capacityOn(cache, taskClass, row))) taskClass.avoided = before;
   }
 }
 

@@ -99,7 +99,7 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
     avoided: NO_AGENTS,
     mayAvoid: false,
     running: null,
-    hasRoom: null,
+    hasCapacity: null,
     needsFullSearch: true,
     search: null,
   };

@@ -5,7 +5,7 @@
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
-import { hasRoom } from '../cluster/filters.js';
+import { hasCapacity } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
 import type { SchedulerCache, Entry, Estimate, TaskClass, Placement, Row, UserQueue } from '../model.js';
@@ -65,10 +65,10 @@ export class Forecast {
     for (const placement of booked) this.book(taskClass, placement, startMs);
 
     let left = taskClass.gangSize > 1 ? 0 : count;
-    for (const { row, tasks: room, startMs: freeMs } of left === 0 ? [] : slots) {
-      booked.push({ row, tasks: Math.min(room, left) });
+    for (const { row, tasks: capacity, startMs: freeMs } of left === 0 ? [] : slots) {
+      booked.push({ row, tasks: Math.min(capacity, left) });
       this.book(taskClass, booked.at(-1)!, Math.max(startMs, freeMs));
-      left -= Math.min(room, left);
+      left -= Math.min(capacity, left);
     }
     return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
   }
@@ -154,7 +154,7 @@ export function bookInOrder(
     const isClaimed = (claimOf(entry)?.parts.length ?? 0) > 0;
     const wanted = left.get(entry) ?? entry.left - (isClaimed ? taskClass.gangSize : 0);
     const tasks = taskClass.gangSize > 1 ? wanted : Math.min(wanted, TASKS_PER_ATTEMPT);
-    const estimate = tasks > 0 && hasRoom(cache, taskClass) ? forecast.place(entry, taskClass, tasks) : null;
+    const estimate = tasks > 0 && hasCapacity(cache, taskClass) ? forecast.place(entry, taskClass, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
     if (estimate !== null) {

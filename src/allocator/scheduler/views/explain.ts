@@ -11,15 +11,15 @@ import {
   competes,
   hasFreePorts,
   hasPorts,
-  hasRoom,
+  hasCapacity,
   isAboveLimit,
-  roomOn,
+  capacityOn,
   suits,
 } from '../cluster/filters.js';
 import { freeGpusOfModel, gpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
-import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
+import { claimsOnQuota, exceedsLimit, isShortOf, quotaLeftNow, quotaLeftOf } from '../cluster/quotas.js';
 import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
 import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
@@ -125,9 +125,9 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const isCapped = [...(taskClass.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
   const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
   const hasQuota = cache.quotas.has(taskClass.quotaRole) && !hasReservations(cache, taskClass);
-  const lacksQuota = hasQuota && isShortOf(cache, quotaRoomOf(cache, taskClass, []), taskClass);
+  const lacksQuota = hasQuota && isShortOf(cache, quotaLeftOf(cache, taskClass, []), taskClass);
   const isQuotaHeld =
-    hasQuota && !lacksQuota && isShortOf(cache, quotaRoomNow(cache, entry, taskClass, clockMs), taskClass);
+    hasQuota && !lacksQuota && isShortOf(cache, quotaLeftNow(cache, entry, taskClass, clockMs), taskClass);
   const [quotaClaim] = isQuotaHeld ? claimsOnQuota(cache, entry, clockMs, taskClass.durationMs) : [];
   const asHead = { ...taskClass, entries: [entry] };
   const lender = rest
@@ -148,7 +148,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     isBlockedByServices:
       !isCapped &&
       taskClass.excluded.size + taskClass.ports.length === 0 &&
-      !hasRoom(cache, taskClass) &&
+      !hasCapacity(cache, taskClass) &&
       isFeasible(cache, taskClass),
     avoided,
     unusable,
@@ -184,7 +184,7 @@ function countBefore(state: AllocatorState, cache: SchedulerCache, entry: Entry)
   const taskClass = entry.taskClass!;
   const own = taskClass.claimGroup.queue;
   const rows: Row[] = [];
-  for (const row of cache.rows) if (roomOn(cache, taskClass, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
+  for (const row of cache.rows) if (capacityOn(cache, taskClass, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
 
   const jobOf = ({ record }: Entry): string => jobOfRequest(record.id ?? '');
   const counts = { higher: 0, own: 0, otherUsers: 0 };

@@ -8,7 +8,7 @@ import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { isEnough, suits, tasksNow, tasksOnEmpty } from '../cluster/filters.js';
-import { exceedsLimit, isShortOf, quotaRoomNow } from '../cluster/quotas.js';
+import { exceedsLimit, isShortOf, quotaLeftNow } from '../cluster/quotas.js';
 import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
 import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
@@ -74,7 +74,8 @@ export function isFeasible(cache: SchedulerCache, taskClass: TaskClass): boolean
 
   const tasksOn = (row: Row): number => Math.min(taskClass.maxPerAgent, tasksOnEmpty(cache, taskClass, row, false));
   return (
-    taskClass.hasRoom === true || isEnough(taskClass, cache.rows, (row) => (suits(taskClass, row) ? tasksOn(row) : 0))
+    taskClass.hasCapacity === true ||
+    isEnough(taskClass, cache.rows, (row) => (suits(taskClass, row) ? tasksOn(row) : 0))
   );
 }
 
@@ -171,8 +172,8 @@ function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
 /** The start time with a shorter duration: now if the request then fits into a backfill gap, else Infinity. */
 function startWithDuration(durationMs: number, { state: { clockMs }, cache, entry, taskClass }: Trial): number {
   const shorter = { ...taskClass, durationMs };
-  const quotaRoom = quotaRoomNow(cache, entry, shorter, clockMs);
-  return isEnough(shorter, cache.rows, (row) => tasksNow(cache, shorter, row, clockMs, quotaRoom)) ? clockMs : Infinity;
+  const quotaLeft = quotaLeftNow(cache, entry, shorter, clockMs);
+  return isEnough(shorter, cache.rows, (row) => tasksNow(cache, shorter, row, clockMs, quotaLeft)) ? clockMs : Infinity;
 }
 
 /**
@@ -250,6 +251,6 @@ function explainStart(state: AllocatorState, cache: SchedulerCache, entry: Entry
     agentIds: rows.map(({ agent }) => agent.id),
     waitsFor: [...last.values()].sort((a, b) => b.endMs - a.endMs),
     isAfterOthers,
-    isOverQuota: isShortOf(cache, quotaRoomNow(cache, entry, entry.shape, state.clockMs), entry.shape),
+    isOverQuota: isShortOf(cache, quotaLeftNow(cache, entry, entry.shape, state.clockMs), entry.shape),
   };
 }

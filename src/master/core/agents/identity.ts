@@ -64,7 +64,7 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
 
 /**
  * Finds the id that an agent with volumes had before it lost its state, by a permanent shutdown or `--recover none`.
- * The id is only a guess, based on matching volume ids; `judgeClaim` decides whether the machine gets it.
+ * The id is only a guess, based on matching volume ids; `checkIdentity` decides whether the machine gets it.
  */
 export function formerIdOf(state: MasterState, link: LinkRecord, call: Registration): AgentId | undefined {
   const { lineage } = call;
@@ -90,7 +90,7 @@ function isDispensable(call: Registration): boolean {
 }
 
 /** Whether the registering machine may use this agent id. If not, the machine becomes a claimant, and retries. */
-export function judgeClaim(
+export function checkIdentity(
   state: MasterState,
   id: AgentId,
   link: LinkRecord,
@@ -121,7 +121,7 @@ export function judgeClaim(
   const claimant: Claimant = { agentId: id, hostname, ip, port, ...facts, stage: 'probing', awaitedPongs: 0 };
   for (const [other, one] of state.claimants) {
     if (one.ip === ip && one.port === port && one.hostname === hostname && other < link.id)
-      dropClaim(state, other, effects);
+      dropClaimant(state, other, effects);
   }
   state.claimants.set(link.id, claimant);
   awaitRetry(state, link.id, effects);
@@ -143,7 +143,7 @@ function awaitRetry(state: MasterState, link: LinkId, effects: MasterEffect[]): 
   effects.push({ type: 'SetTimer', timer: `claim/${link}`, atMs: state.nowMs + returnTimeMs(state) });
 }
 
-export function dropClaim(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
+export function dropClaimant(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
   if (state.claimants.delete(link)) closeLink(state, link, OTHER_DIRECTORY, effects);
 }
 
@@ -151,7 +151,7 @@ export function dropClaim(state: MasterState, link: LinkId, effects: MasterEffec
  * Handles an agent's pong. If the ping was sent after a claimant asked for the agent's id, the pong proves that the
  * agent is still alive, so the claimant is refused.
  */
-export function refuteClaims({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
+export function refuseClaimantsOnPong({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
   if (claimants.size === 0) return;
 
   for (const [link, claimant] of claimantsOf(claimants, agent.id, 'probing')) {

@@ -22,7 +22,7 @@ import { storeInRegistry } from '../registry-writes.js';
 import { validateRegisterAgent } from '../validation/index.js';
 import { beginTransition, isChanging } from './transitions.js';
 import { agentRefusal, createAgent, refuseAgent, registeredMessage } from './admission.js';
-import { formerIdOf, judgeClaim } from './identity.js';
+import { formerIdOf, checkIdentity } from './identity.js';
 import { noteIdentity } from './record.js';
 import { readmit } from './reregistration.js';
 
@@ -98,7 +98,7 @@ function giveIdBack(
 ): void {
   const stolen = ownerRefusal(state, link, id);
   if (stolen !== null) return refuseAgent(link, stolen, effects);
-  if (isChanging(state, id) || !judgeClaim(state, id, link, call, effects)) return;
+  if (isChanging(state, id) || !checkIdentity(state, id, link, call, effects)) return;
 
   // First remove the previous registration, so that its tasks are reported lost. The agent then retries.
   const agent = state.agents.get(id);

@@ -64,7 +64,7 @@ import {
 } from './reported-tasks.js';
 import { awaitDevices } from './devices.js';
 import { noteAgentId } from '../id-numbers.js';
-import { dismissIfRenamed, judgeClaim } from './identity.js';
+import { dismissIfRenamed, checkIdentity } from './identity.js';
 import { noteIdentity } from './record.js';
 import type { Readmission as Call } from '../continuation.js';
 
@@ -101,7 +101,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
   }
-  if (judgeClaim(state, id, link, call, effects)) readmit(state, link, call, effects);
+  if (checkIdentity(state, id, link, call, effects)) readmit(state, link, call, effects);
 }
 
 /** Readmits an agent whose right to its id has been checked. REQUIRES: no change of the agent is being stored. */

@@ -68,9 +68,9 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
   const hasAsked = recipient.hasRevived && nowMs < recipient.revivedMs + RECENT_MS;
   if (hasAsked || flow.first === Infinity || !flow.passesOn || !flow.budget.coversCluster) return false;
 
-  const { offers, holding } = frameworks.get(recipient.frameworkId)!;
+  const { offers, offerState } = frameworks.get(recipient.frameworkId)!;
   const [oldest] = offers;
-  if (oldest === undefined || holding.keptMs !== null || flow.recipients.size === 1) return false;
+  if (oldest === undefined || offerState.keptMs !== null || flow.recipients.size === 1) return false;
 
   return (!recipient.history.declinesPromptly || nowMs >= oldest.madeMs + RESPONSE_MS) && fitsTask(oldest);
 }

@@ -6,7 +6,7 @@
 import { Heap } from '../../../base/heap.js';
 import { mix32, uniform } from '../../../base/mix32.js';
 import type { Batch, Client, Cluster, Size } from './cluster.js';
-import type { Amounts, Holdings } from '../share-tree.js';
+import type { Amounts, HeldByNode } from '../share-tree.js';
 
 /**
  * The probability that a task shares its random run-time quantile with similar tasks, instead of getting its own.
@@ -34,11 +34,12 @@ interface Submission {
   readonly count: number;
 }
 
-interface SimulatedEvent {
+/** A time at which the simulation allocates an agent again, because tasks end on it or an offer filter expires. */
+interface Wakeup {
   readonly atMs: number;
   readonly agent: number;
   /**
-   * The tasks that end at this time. Null if the event is instead that an offer filter of the forecast framework
+   * The tasks that end at this time. Null if the wakeup is instead that an offer filter of the forecast framework
    * expires.
    */
   readonly ended: Batch | null;
@@ -50,17 +51,17 @@ export interface Subject {
   readonly refused: ReadonlyMap<number, number>;
   /** The agents whose free resources already fit a task of some client. */
   readonly openAgents: readonly number[];
-  /** The work limit: a run is abandoned after this many events. */
-  readonly maxEvents: number;
-  /** The number of events simulated in all runs so far, and the latest simulated time that any has reached. */
-  events: number;
+  /** The work limit: a run is abandoned after this many wakeups. */
+  readonly maxWakeups: number;
+  /** The number of wakeups simulated in all runs so far, and the latest simulated time that any has reached. */
+  wakeups: number;
   reachedMs: number;
 }
 
 /**
  * Runs one simulation, and returns how many milliseconds the framework waits. Returns Infinity if the framework is
  * never served, or the work limit is hit. To save work, running tasks that would end after `horizonMs` are treated as
- * never ending. If the simulation then runs out of events, it is repeated without that shortcut.
+ * never ending. If the simulation then runs out of wakeups, it is repeated without that shortcut.
  */
 export function* simulateFuture(subject: Subject, seed: number, horizonMs: number): Generator<'', number> {
   const future = new Future(subject, seed);
@@ -70,20 +71,20 @@ export function* simulateFuture(subject: Subject, seed: number, horizonMs: numbe
     if ((at + 1) % perStep === 0) yield '';
   }
   const isComplete = yield* future.drawEnds(horizonMs);
-  for (let events = 1; events <= subject.maxEvents; events++) {
+  for (let wakeups = 1; wakeups <= subject.maxWakeups; wakeups++) {
     const next = future.next();
     if (next === undefined) return isComplete ? Infinity : yield* simulateFuture(subject, seed, Infinity);
-    subject.events++;
+    subject.wakeups++;
     subject.reachedMs = Math.max(subject.reachedMs, next.atMs);
     if (future.serve(next.agent, next.atMs)) return next.atMs;
-    if (events % perStep === 0) yield '';
+    if (wakeups % perStep === 0) yield '';
   }
   return Infinity;
 }
 
 class Future {
-  private readonly eventQueue = new Heap<SimulatedEvent>((a, b) => a.atMs < b.atMs);
-  private readonly held: Holdings;
+  private readonly timeline = new Heap<Wakeup>((a, b) => a.atMs < b.atMs);
+  private readonly held: HeldByNode;
   private readonly free: Size;
   private readonly freeInAll: Amounts;
   private readonly wanted: Float64Array[];
@@ -99,7 +100,7 @@ class Future {
     const { cluster } = subject;
     const { free, shares, clients, kinds } = cluster;
     this.salt = mix32(seed);
-    this.held = shares.holdings();
+    this.held = shares.copyHeld();
     this.free = { unreserved: free.unreserved.slice(), reserved: free.reserved.slice() };
     this.freeInAll = new Float64Array(kinds.length);
     free.unreserved.forEach((amount, at) => (this.freeInAll[at % kinds.length]! += amount));
@@ -112,7 +113,7 @@ class Future {
       for (const arrival of arrivals) this.submissions.push({ ...arrival, client });
     });
     this.submissions.sort((a, b) => a.atMs - b.atMs);
-    for (const [agent, atMs] of subject.refused) this.eventQueue.push({ atMs, agent, ended: null });
+    for (const [agent, atMs] of subject.refused) this.timeline.push({ atMs, agent, ended: null });
   }
 
   /**
@@ -134,16 +135,16 @@ class Future {
       }
       const atMs = lengths.endOf(ageMs, quantile) - ageMs;
       if (atMs <= horizonMs && atMs < Infinity) {
-        this.eventQueue.push({ atMs, agent: task.agent, ended: task });
+        this.timeline.push({ atMs, agent: task.agent, ended: task });
       } else if (atMs < Infinity) isComplete = false;
       if (at % TASKS_PER_STEP === TASKS_PER_STEP - 1) yield '';
     }
     return isComplete;
   }
 
-  /** Advances to the next event: adds the work submitted until then, and frees the resources of ended tasks. */
-  next(): SimulatedEvent | undefined {
-    const next = this.eventQueue.pop();
+  /** Advances to the next wakeup: adds the work submitted until then, and frees the resources of ended tasks. */
+  next(): Wakeup | undefined {
+    const next = this.timeline.pop();
     for (; this.submitted < this.submissions.length; this.submitted++) {
       const { atMs, client, count } = this.submissions[this.submitted]!;
       if (next === undefined || atMs > next.atMs) break;
@@ -188,9 +189,9 @@ class Future {
     const { needs, isSubject, leaf } = client;
     for (let i = 0; i < needs.length; i++) {
       const need = needs[i]!;
-      if (this.wanted[at]![i]! < 1 || this.room(need, agent, isSubject) < 1) continue;
+      if (this.wanted[at]![i]! < 1 || this.tasksFitting(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // If the framework has declined this agent, its offer filter applies only at time 0. At any later event, the
+      // If the framework has declined this agent, its offer filter applies only at time 0. At any later wakeup, the
       // filter has expired or a task has ended, which makes the offer larger than the declined one.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
@@ -198,26 +199,26 @@ class Future {
   }
 
   /** The number of tasks that fit. */
-  private room(need: Amounts, agent: number, withReserved: boolean): number {
+  private tasksFitting(need: Amounts, agent: number, withReserved: boolean): number {
     const { unreserved, reserved } = this.free;
-    let room = Infinity;
+    let tasks = Infinity;
     for (let kind = 0, at = agent * need.length; kind < need.length; kind++, at++) {
       if (need[kind] === 0) continue;
-      room = Math.min(room, (unreserved[at]! + (withReserved ? reserved[at]! : 0)) / need[kind]!);
-      if (room < 1) return 0;
+      tasks = Math.min(tasks, (unreserved[at]! + (withReserved ? reserved[at]! : 0)) / need[kind]!);
+      if (tasks < 1) return 0;
     }
-    return Math.floor(room);
+    return Math.floor(tasks);
   }
 
   private launch(at: number, which: number, agent: number, atMs: number): void {
     const { leaf, needs, lengths }: Client = this.subject.cluster.clients[at]!;
     const unreserved = needs[which]!;
-    const count = Math.min(Math.floor(this.wanted[at]![which]!), this.room(unreserved, agent, false));
+    const count = Math.min(Math.floor(this.wanted[at]![which]!), this.tasksFitting(unreserved, agent, false));
     const batch: Batch = { agent, leaf, count, size: { unreserved, reserved: NOTHING } };
     this.wanted[at]![which]! -= count;
     this.move(batch, 1);
     const lengthMs = lengths.endOf(0, this.draw());
-    if (lengthMs < Infinity) this.eventQueue.push({ atMs: atMs + lengthMs, agent, ended: batch });
+    if (lengthMs < Infinity) this.timeline.push({ atMs: atMs + lengthMs, agent, ended: batch });
   }
 
   private move({ agent, leaf, size, count }: Batch, sign: 1 | -1): void {

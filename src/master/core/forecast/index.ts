@@ -44,9 +44,9 @@ const MIN_FUTURES = 20;
 const MAX_DRAWS = 500_000;
 
 /**
- * The work limits of a forecast: the number of simulated events, and that number multiplied by the number of clients.
+ * The work limits of a forecast: the number of simulated wakeups, and that number multiplied by the number of clients.
  */
-const MAX_EVENTS = 40_000;
+const MAX_WAKEUPS = 40_000;
 const MAX_COMPARISONS = 1_000_000;
 
 /**
@@ -84,9 +84,9 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
     const untilMs = refusedUntil?.get(id);
     if (untilMs !== undefined) refused.set(at, Math.max(0, untilMs - nowMs));
   });
-  const maxEvents = Math.min(MAX_EVENTS, MAX_COMPARISONS / cluster.clients.length) / MIN_FUTURES;
-  const openAgents = yield* openAgentsOf(cluster, maxEvents);
-  const simulated = { cluster, refused, openAgents, maxEvents, events: 0, reachedMs: 1 };
+  const maxWakeups = Math.min(MAX_WAKEUPS, MAX_COMPARISONS / cluster.clients.length) / MIN_FUTURES;
+  const openAgents = yield* openAgentsOf(cluster, maxWakeups);
+  const simulated = { cluster, refused, openAgents, maxWakeups, wakeups: 0, reachedMs: 1 };
   const waits = yield* simulateWaits(simulated, nameSalt(framework.id));
   const [fromMs, toMs] = [OUTSIDE, 1 - OUTSIDE].map((share) => waits[Math.floor(share * waits.length)]!);
   const { endedTasks } = cluster;
@@ -122,7 +122,7 @@ function* simulateWaits(subject: Subject, seed: number): Generator<'', number[]>
   const futures = Math.max(MIN_FUTURES, Math.min(FUTURES, Math.floor(MAX_DRAWS / (length + 1))));
   const waits: number[] = [];
   let horizonMs = Infinity;
-  while (waits.length < futures && (waits.length < MIN_FUTURES || subject.events < subject.maxEvents * MIN_FUTURES)) {
+  while (waits.length < futures && (waits.length < MIN_FUTURES || subject.wakeups < subject.maxWakeups * MIN_FUTURES)) {
     waits.push(yield* simulateFuture(subject, seed + waits.length, horizonMs));
     if (waits.length > 1) horizonMs = HORIZON * subject.reachedMs;
     yield '';

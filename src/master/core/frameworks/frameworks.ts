@@ -31,7 +31,7 @@ import { frameworkRoles } from '../validation/index.js';
 import { keepRemoved } from './removed.js';
 import { noteFrameworkId } from '../id-numbers.js';
 import { openOffersOf } from '../offers/offer-table.js';
-import { newHolding } from '../optimistic/records.js';
+import { newOfferState } from '../optimistic/records.js';
 
 /** Options of a subscription besides FrameworkInfo. */
 export interface FrameworkOptions {
@@ -101,7 +101,7 @@ export function newFramework(
     optimisticOffers: new Set(),
     lastOfferMs: null,
     offerHistory: newOfferHistory(),
-    holding: newHolding(),
+    offerState: newOfferState(),
     recipients: new Map(),
     lastCallMs: state.nowMs,
     delayedCalls: 0,

@@ -121,7 +121,7 @@ export function subscribe(
  * `runsJobs` is set only for the master's own job controllers, whatever the call says.
  */
 function withIdentity<C extends Subscription>(state: MasterState, link: LinkRecord | undefined, call: C): C {
-  const { runsJobs: _claimed, userIsLogin = false, ...given } = call.frameworkInfo;
+  const { runsJobs: _ignored, userIsLogin = false, ...given } = call.frameworkInfo;
   const principal = given.principal ?? link?.principal ?? undefined;
   const own = isOfJobs(link) ? { runsJobs: true } : { name: nameOfOutsider(given.name) };
   const user = userIsLogin && replacesLogin(state, principal ?? null, given.user) ? 'root' : given.user;

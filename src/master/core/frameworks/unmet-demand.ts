@@ -86,7 +86,10 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 }
 
 /** Why no agent can meet a request, as a sentence without subject: `needs 64 cpus; the largest agent has 16`. */
-export function unmetText({ request, agents, most, room, lacksNear }: UnmetRequest, allAgents: number): string {
+export function unmetText(
+  { request, agents, most, room: capacity, lacksNear }: UnmetRequest,
+  allAgents: number,
+): string {
   if (allAgents === 0) return 'needs an agent, and none is registered';
   if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
   const { resources, count, near } = request;
@@ -101,9 +104,9 @@ export function unmetText({ request, agents, most, room, lacksNear }: UnmetReque
     return `${needs}, which no ${suitable}agent has${standard === undefined ? '' : `; did you mean ${standard}?`}`;
   }
   const placed = near === undefined ? '' : ` with the attribute ${cutName(near)}`;
-  if (room === 0) return `needs ${needsText(request)}; no ${suitable}agent${placed} has all of it`;
+  if (capacity === 0) return `needs ${needsText(request)}; no ${suitable}agent${placed} has all of it`;
   const where = near === undefined ? 'the whole cluster' : `agents with the same ${cutName(near)}`;
-  return `needs ${count} tasks at the same time; ${where} can run ${room}`;
+  return `needs ${count} tasks at the same time; ${where} can run ${capacity}`;
 }
 
 /** A hint for errors about constraints. Users may not know that asking for a GPU model adds a constraint. */

@@ -11,7 +11,7 @@ import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
-import { claimVolumes } from './claimed-volumes.js';
+import { takeNamedVolumes } from './named-volumes.js';
 import { findOffer, resourcesIn } from './offer-table.js';
 import { discardOffer, removeOffer } from './offers.js';
 import { noteDeclined, noteUsed } from '../flow/responses.js';
@@ -35,7 +35,7 @@ export function performAccept(
 ): void {
   const operations = call.operations ?? [];
   const valid = rejectMalformed(state, acceptance, operations, effects);
-  claimVolumes(state, acceptance, valid, effects);
+  takeNamedVolumes(state, acceptance, valid, effects);
   for (const operation of valid) apply(state, acceptance, operation, effects);
 
   const filters = call.filters ?? {};

@@ -46,8 +46,8 @@ export function resourcesIn(offers: Iterable<Offer>): Resources {
 
 /** The amounts in the exclusive offers of these frameworks. */
 export function* exclusiveAmounts(frameworks: Iterable<Framework>): Generator<OpenOffers> {
-  for (const { id: frameworkId, holding } of frameworks) {
-    for (const [role, amounts] of holding.exclusive) yield { frameworkId, role, amounts };
+  for (const { id: frameworkId, offerState } of frameworks) {
+    for (const [role, amounts] of offerState.exclusive) yield { frameworkId, role, amounts };
   }
 }
 
@@ -84,11 +84,11 @@ export function deleteExclusive(state: MasterState, offer: Offer): void {
   optimistic.isAnyAnswered = true;
 }
 
-function countExclusive({ framework: { holding }, role, resources }: Offer, sign: 1 | -1): void {
-  count(holding.exclusive, role, resources, sign);
+function countExclusive({ framework: { offerState }, role, resources }: Offer, sign: 1 | -1): void {
+  count(offerState.exclusive, role, resources, sign);
 
   const underQuota = resources.unreserved().nonRevocable();
-  if (underQuota !== resources) count(holding.outsideQuota, role, resources.minus(underQuota), sign);
+  if (underQuota !== resources) count(offerState.outsideQuota, role, resources.minus(underQuota), sign);
 }
 
 export function addOptimistic(state: MasterState, offer: Offer): void {
@@ -109,8 +109,8 @@ export function deleteOptimistic(state: MasterState, offer: Offer): void {
 }
 
 function countOptimistic(state: MasterState, { framework, agent, role, resources }: Offer, sign: 1 | -1): void {
-  count(framework.holding.optimistic, role, resources, sign);
-  count(framework.holding.underQuota, role, resources.unreserved().nonRevocable(), sign);
+  count(framework.offerState.optimistic, role, resources, sign);
+  count(framework.offerState.underQuota, role, resources.unreserved().nonRevocable(), sign);
   state.allocator.optimistic.filterHeld(framework.id, agent.id, heldOptimistically(framework, agent));
 }
 

@@ -44,8 +44,8 @@ export function acceptOptimistic(state: MasterState, call: MessageOf<'ACCEPT'>, 
   const accept: WaitingAccept<Offer> = { call, offer, needed, untilMs: nowMs + EXCLUSIVE_MS, laterCalls: [] };
   optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
   optimistic.changedAgents.add(agent);
-  framework.holding.accepts.add(accept);
-  for (const { taskId } of tasksIn(call)) framework.holding.acceptOfTask.set(taskId, accept);
+  framework.offerState.accepts.add(accept);
+  for (const { taskId } of tasksIn(call)) framework.offerState.acceptOfTask.set(taskId, accept);
 }
 
 function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof tasksOf> {
@@ -102,8 +102,8 @@ export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandl
 
   for (const accept of ended) {
     const { framework } = accept.offer;
-    framework.holding.accepts.delete(accept);
-    for (const { taskId } of tasksIn(accept.call)) framework.holding.acceptOfTask.delete(taskId);
+    framework.offerState.accepts.delete(accept);
+    for (const { taskId } of tasksIn(accept.call)) framework.offerState.acceptOfTask.delete(taskId);
     if (state.frameworks.has(framework.id))
       for (const call of accept.laterCalls) handle(state, framework, call, effects);
   }
@@ -145,8 +145,8 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
  * The waiting ACCEPT that a call must not overtake, because the call may refer to that ACCEPT's tasks, executors or
  * operations.
  */
-export function acceptBefore({ holding }: Framework, call: SchedulerCall): WaitingAccept<Offer> | undefined {
-  const { accepts, acceptOfTask } = holding;
+export function acceptBefore({ offerState }: Framework, call: SchedulerCall): WaitingAccept<Offer> | undefined {
+  const { accepts, acceptOfTask } = offerState;
   if (accepts.size === 0) return undefined;
 
   const ofAny = (tasks: readonly Pick<MessageOf<'KILL'>, 'taskId'>[]): WaitingAccept<Offer> | undefined => {

@@ -19,10 +19,10 @@ export function armOptimistic({ optimistic }: MasterState, atMs: number, effects
   effects.push({ type: 'SetTimer', timer: 'optimistic', atMs });
 }
 
-function exclusiveMs({ holding, capabilities }: Framework): number {
+function exclusiveMs({ offerState, capabilities }: Framework): number {
   // These offers need not become optimistic: they are rescinded if the framework does not answer (offers/silence.ts).
   if (capabilities.has(PROMPT_RESPONSES)) return Infinity;
-  return holding.keptMs === null ? EXCLUSIVE_MS : BRIEF_MS;
+  return offerState.keptMs === null ? EXCLUSIVE_MS : BRIEF_MS;
 }
 
 /**
@@ -31,9 +31,9 @@ function exclusiveMs({ holding, capabilities }: Framework): number {
  */
 export function watchAge(state: MasterState, framework: Framework, madeMs: number, effects: MasterEffect[]): void {
   const atMs = madeMs + exclusiveMs(framework);
-  if (!state.optimistic.isOn || atMs >= framework.holding.checkMs) return;
+  if (!state.optimistic.isOn || atMs >= framework.offerState.checkMs) return;
 
-  framework.holding.checkMs = atMs;
+  framework.offerState.checkMs = atMs;
   state.optimistic.checks.push({ atMs, framework });
   armOptimistic(state, atMs, effects);
 }
@@ -44,9 +44,9 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
   const expired: Offer[] = [];
   while ((optimistic.checks.first()?.atMs ?? Infinity) <= nowMs) {
     const { atMs, framework } = optimistic.checks.pop()!;
-    if (atMs !== framework.holding.checkMs) continue;
+    if (atMs !== framework.offerState.checkMs) continue;
 
-    framework.holding.checkMs = Infinity;
+    framework.offerState.checkMs = Infinity;
     for (const offer of framework.offers) {
       if (offer.isForDemand || optimistic.gathered.has(offer)) continue;
 
@@ -66,7 +66,7 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
  * small for the framework's tasks do not count, since many simple frameworks never answer them.
  */
 export function noteAge({ nowMs }: MasterState, offer: Offer): void {
-  if (nowMs >= offer.madeMs + EXCLUSIVE_MS && fitsTask(offer)) offer.framework.holding.keptMs = nowMs;
+  if (nowMs >= offer.madeMs + EXCLUSIVE_MS && fitsTask(offer)) offer.framework.offerState.keptMs = nowMs;
 }
 
 /**
@@ -76,14 +76,15 @@ export function noteAge({ nowMs }: MasterState, offer: Offer): void {
  */
 export function noteResponse({ nowMs }: MasterState, answered: Offer, isDecline: boolean): void {
   const { framework, madeMs } = answered;
-  const { holding, offers, optimisticOffers } = framework;
-  if (nowMs - madeMs < holding.quickestMs && (!isDecline || fitsTask(answered))) holding.quickestMs = nowMs - madeMs;
+  const { offerState, offers, optimisticOffers } = framework;
+  if (nowMs - madeMs < offerState.quickestMs && (!isDecline || fitsTask(answered)))
+    offerState.quickestMs = nowMs - madeMs;
 
-  if (holding.keptMs === null || nowMs >= madeMs + EXCLUSIVE_MS) return;
-  if (!isDecline && nowMs < holding.keptMs + RECENT_MS) return;
+  if (offerState.keptMs === null || nowMs >= madeMs + EXCLUSIVE_MS) return;
+  if (!isDecline && nowMs < offerState.keptMs + RECENT_MS) return;
 
   for (const open of [optimisticOffers, offers]) {
     for (const offer of open) if (offer.madeMs <= madeMs && fitsTask(offer)) return;
   }
-  holding.keptMs = null;
+  offerState.keptMs = null;
 }

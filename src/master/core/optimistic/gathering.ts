@@ -56,7 +56,7 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
       recipient,
       client: recipient.client,
       task: framework.offerHistory.smallestTask ?? NO_QUANTITIES,
-      optimistic: framework.holding.optimistic.get(role) ?? NO_QUANTITIES,
+      optimistic: framework.offerState.optimistic.get(role) ?? NO_QUANTITIES,
     }));
   });
   if (holders.length === 0) return;
@@ -111,8 +111,8 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
 }
 
 /** Records a launch that failed because its offers were no longer valid. It still shows that the framework has work. */
-export function noteLostLaunch({ nowMs }: MasterState, { holding, offerHistory }: Framework): void {
-  holding.hasLostLaunch = true;
+export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistory }: Framework): void {
+  offerState.hasLostLaunch = true;
   offerHistory.askedMs = nowMs;
 }
 
@@ -122,8 +122,8 @@ export function noteLostLaunch({ nowMs }: MasterState, { holding, offerHistory }
  * slow or idle, so it gathers until it responds, or until one of its offers is a minute old.
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
-  const { holding, offerHistory, offers, optimisticOffers } = framework;
-  const { quickestMs, hasLostLaunch } = holding;
+  const { offerState, offerHistory, offers, optimisticOffers } = framework;
+  const { quickestMs, hasLostLaunch } = offerState;
   const mayHaveWork = isRepeated || hasLostLaunch;
 
   if (quickestMs === Infinity) {

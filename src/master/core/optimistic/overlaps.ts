@@ -64,11 +64,11 @@ export function beyondQuota(
 
   const stating = [...state.flow.stating].map((id) => state.frameworks.get(id)!);
   const others = [...new Set([...state.offered, ...stating])].filter((other) => other !== framework);
-  const returned = others.flatMap(({ id, holding }) => {
-    return [...holding.exclusive].map(([name, offered]) => ({
+  const returned = others.flatMap(({ id, offerState }) => {
+    return [...offerState.exclusive].map(([name, offered]) => ({
       frameworkId: id,
       role: name,
-      amounts: subtractQuantities(offered, holding.outsideQuota.get(name) ?? NO_QUANTITIES),
+      amounts: subtractQuantities(offered, offerState.outsideQuota.get(name) ?? NO_QUANTITIES),
     }));
   });
   return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), returned);
@@ -81,7 +81,7 @@ function heldBeyondQuota(state: MasterState, framework: Framework, role: string,
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
   let held = NO_QUANTITIES;
-  for (const [other, amounts] of framework.holding.underQuota) {
+  for (const [other, amounts] of framework.offerState.underQuota) {
     if (topLevelRole(other) === topLevelRole(role)) held = addQuantities(held, amounts);
   }
   return beyondQuota(state, framework, role, subtractQuantities(held, except));

@@ -12,7 +12,7 @@ export const EXCLUSIVE_MS = 10_000;
 export type AmountsByRole = Map<string, Map<string, number>>;
 
 /** What the master tracks about one framework's unanswered offers, and about how quickly the framework answers. */
-export interface Holding<Offer> {
+export interface OfferState<Offer> {
   /**
    * `exclusive` sums the resources in the framework's exclusive offers. `outsideQuota` is the reserved or revocable
    * part of that sum.
@@ -105,7 +105,7 @@ export interface OptimisticState<Agent, Framework, Offer> {
   isPostponed: boolean;
 }
 
-export function newHolding<Offer>(): Holding<Offer> {
+export function newOfferState<Offer>(): OfferState<Offer> {
   return {
     exclusive: new Map(),
     outsideQuota: new Map(),

@@ -132,7 +132,7 @@ export function shareEntitlement(
   };
   const isAbove = (node: ShareNode): boolean => ledger.shareOf(node) > node.fair + EPSILON;
   const top = topLevelRole(preemptor.role);
-  const claimed = own.map((node) => ledger.shareOf(node, request.resources, extent.tasks) / ledger.weightOf(node));
+  const sharesAfter = own.map((node) => ledger.shareOf(node, request.resources, extent.tasks) / ledger.weightOf(node));
   return {
     ...extent,
     concerns: (role) => branchOf(role).length > 0 && branchOf(role).every(isAbove),
@@ -144,7 +144,7 @@ export function shareEntitlement(
       const [sibling] = branch;
       const level = ledger.chainOf(role).length - branch.length;
       const staysAhead =
-        sibling !== undefined && kept(sibling) / ledger.weightOf(sibling) >= (claimed[level] ?? Infinity) - EPSILON;
+        sibling !== undefined && kept(sibling) / ledger.weightOf(sibling) >= (sharesAfter[level] ?? Infinity) - EPSILON;
       return branch.every((node) => isAbove(node) && (staysAhead || kept(node) >= part * node.fair - EPSILON));
     },
   };

@@ -33,8 +33,8 @@ function sameId(given: string, inside: string, field: string): Refusal {
   return given === inside ? null : `'framework_id' differs from '${field}'`;
 }
 
-function samePrincipal(authenticated: string | undefined, claimed: unknown): Refusal {
-  if (authenticated === undefined || typeof claimed !== 'string' || claimed === authenticated) return null;
-  const claim = `does not match principal '${claimed}' set in \`FrameworkInfo\``;
-  return `Authenticated principal '${authenticated}' ${claim}`;
+function samePrincipal(authenticated: string | undefined, stated: unknown): Refusal {
+  if (authenticated === undefined || typeof stated !== 'string' || stated === authenticated) return null;
+  const mismatch = `does not match principal '${stated}' set in \`FrameworkInfo\``;
+  return `Authenticated principal '${authenticated}' ${mismatch}`;
 }

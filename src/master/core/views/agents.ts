@@ -206,18 +206,18 @@ export function printAgentLists(
   search: AgentSearch,
   visibility: Visibility,
 ): Partial<Record<keyof AgentListJson, Pieces>> {
-  const claims = conflictsIn(state.claimants).map(({ agentId, hostname, ip, port }) => ({
+  const claimants = conflictsIn(state.claimants).map(({ agentId, hostname, ip, port }) => ({
     id: agentId,
     hostname,
     ip,
     port,
   }));
-  const conflicts = selected(claims, search, (claim) => claim);
+  const conflicts = selected(claimants, search, (claimant) => claimant);
   const gone = search.text === undefined ? [] : selected(state.goneAgents, search, ([id]) => ({ id }));
   return {
     ...printAgents(state, search, visibility),
     unreachable_agents: printUnreachable(state, search, visibility),
-    ...(conflicts.length === 0 ? {} : { conflicts: printViews(conflicts, (claim) => claim) }),
+    ...(conflicts.length === 0 ? {} : { conflicts: printViews(conflicts, (claimant) => claimant) }),
     ...(gone.length === 0 ? {} : { gone_agents: printViews(gone, ([id, atMs]) => ({ id, gone_time: seconds(atMs) })) }),
   };
 }

@@ -14,7 +14,7 @@ import { rescindOffer } from './offers.js';
  * Adds the volumes that the tasks name to the accepted resources. An unavailable volume is skipped, so the task that
  * names it later fails validation.
  */
-export function claimVolumes(
+export function takeNamedVolumes(
   state: MasterState,
   acceptance: Acceptance,
   operations: readonly OperationMessage[],

@@ -8,35 +8,35 @@ import type { RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import type { LayoutFields } from '../requests/records.js';
 
-export interface LayoutRoom {
+export interface LayoutCapacity {
   /**
    * The number of agents that could run a task. If the gang must stay within one group of agents, such as a rack,
-   * `agents` and `room` count only the best group.
+   * `agents` and `capacity` count only the best group.
    */
   readonly agents: number;
   /** How many tasks fit in total on the largest suitable agents, using at most `maxAgents` agents. */
-  readonly room: number;
+  readonly capacity: number;
   /** A lower bound of what all tasks take together; null if they do not fit. */
   readonly least: Quantities | null;
 }
 
-interface Room {
+interface Candidate {
   readonly place: string;
   readonly amounts: Quantities;
   readonly tasks: number;
 }
 
-export function roomForLayout(
+export function capacityForLayout(
   { agents }: AllocatorState,
   role: string,
   request: RequestRecord,
   layout: LayoutFields,
-): LayoutRoom {
+): LayoutCapacity {
   const { count, near } = request;
   const { minAgents = count, maxAgents = Infinity } = layout;
   const perAgent = quantitiesFromRecord(layout.perAgent ?? {});
 
-  const rooms = [...agents.values()].flatMap((agent): Room[] => {
+  const candidates = [...agents.values()].flatMap((agent): Candidate[] => {
     const place = near === undefined ? '' : attributeValue(agent, near);
     if (place === null || request.excludes?.(agent) === true) return [];
 
@@ -45,26 +45,30 @@ export function roomForLayout(
     return tasks > 0 && containsQuantities(amounts, perAgent) ? [{ place, amounts, tasks }] : [];
   });
 
-  let best: LayoutRoom = { agents: 0, room: 0, least: null };
-  for (const group of groupBy(rooms, ({ place }) => place).values()) {
+  let best: LayoutCapacity = { agents: 0, capacity: 0, least: null };
+  for (const group of groupBy(candidates, ({ place }) => place).values()) {
     const largest = group.toSorted((a, b) => b.tasks - a.tasks).slice(0, maxAgents);
-    const room = largest.reduce((sum, { tasks }) => sum + tasks, 0);
-    if (room >= count && group.length >= minAgents) {
-      return { agents: group.length, room, least: leastOn(group, request, layout) };
+    const capacity = largest.reduce((sum, { tasks }) => sum + tasks, 0);
+    if (capacity >= count && group.length >= minAgents) {
+      return { agents: group.length, capacity, least: leastOn(group, request, layout) };
     }
-    if (room > best.room) best = { agents: group.length, room, least: null };
+    if (capacity > best.capacity) best = { agents: group.length, capacity, least: null };
   }
   return best;
 }
 
-function leastOn(rooms: readonly Room[], { resources, count }: RequestRecord, layout: LayoutFields): Quantities {
+function leastOn(
+  candidates: readonly Candidate[],
+  { resources, count }: RequestRecord,
+  layout: LayoutFields,
+): Quantities {
   const { whole = [], minAgents = count } = layout;
   const least = new Map([...resources].map(([name, amount]) => [name, count * amount]));
   const raise = (name: string, amount: number): void => void least.set(name, Math.max(least.get(name) ?? 0, amount));
 
   for (const [name, amount] of quantitiesFromRecord(layout.perAgent ?? {})) raise(name, minAgents * amount);
   for (const name of whole) {
-    const smallest = rooms.map(({ amounts }) => amounts.get(name) ?? 0).sort((a, b) => a - b);
+    const smallest = candidates.map(({ amounts }) => amounts.get(name) ?? 0).sort((a, b) => a - b);
     raise(
       name,
       smallest.slice(0, minAgents).reduce((sum, amount) => sum + amount, 0),
