@@ -1,4 +1,5 @@
 /** A real master and agents in this process, real executor processes, and a scripted framework. */
+import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -117,6 +118,7 @@ export interface TestScheduler {
   launchGroup(executor: ExecutorInfo, tasks: readonly Partial<TaskInfo>[], on?: string): Promise<AgentId>;
   /** Waits for the first status of a task that satisfies the condition. */
   status(taskId: string, is: (status: TaskStatus) => boolean): Promise<TaskStatus>;
+  /** Waits for TASK_RUNNING. Fails if the task ends without it. */
   running(taskId: string): Promise<TaskStatus>;
   ended(taskId: string): Promise<TaskStatus>;
   failureOf(executorId: string): Promise<MessageOf<'FAILURE'>>;
@@ -223,7 +225,11 @@ async function connectScheduler(
         send({ type: 'REVIVE' });
       }),
     status,
-    running: (taskId) => status(taskId, ({ state }) => state === 'TASK_RUNNING'),
+    running: async (taskId) => {
+      const found = await status(taskId, ({ state }) => state === 'TASK_RUNNING' || isTerminal(state));
+      assert.equal(found.state, 'TASK_RUNNING', `${taskId} has ended with ${found.state}: ${found.message}`);
+      return found;
+    },
     ended: (taskId) => status(taskId, ({ state }) => isTerminal(state)),
     failureOf: (executorId) =>
       until(

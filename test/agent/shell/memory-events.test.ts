@@ -3,13 +3,14 @@
  * tasks write as the kernel would when it kills a process. Their format: cgroup-v2 in the kernel documentation.
  */
 import assert from 'node:assert/strict';
-import { type FSWatcher, mkdirSync, symlinkSync, watch, writeFileSync } from 'node:fs';
+import { existsSync, type FSWatcher, mkdirSync, symlinkSync, watch, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { agentRuntimeDir } from '../../../src/agent/shell/runtime-dir.js';
 import { findLauncher } from '../../../src/containers/launch/program.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskState, TaskStatus } from '../../../src/protocol/messages/task.js';
+import { until } from '../../wait.js';
 import { startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
 const MIB = 2 ** 20;
@@ -56,13 +57,19 @@ async function run(taskId: string, events: Partial<typeof EVENTS>, end: string, 
     .map(([name, count]) => `${name} ${count}\n`)
     .join('');
   const write = 'cd "$GROUP/${METE_TASK_ID%%/*}"; echo "$PEAK" > memory.peak; echo "$EVENTS" > memory.events';
-  const value =
-    end === 'kill' ? `note() { ${write}; exit 0; }; trap note TERM; while :; do sleep 0.1; done` : `${write}; ${end}`;
-  const variables = Object.entries({ GROUP: groups, PEAK: peak * MIB, EVENTS: text });
+  const ready = join(cluster.root, `${taskId}-ready`);
+  const untilKilled = `note() { ${write}; exit 0; }; trap note TERM; touch "$READY"; while :; do sleep 0.1; done`;
+  const value = end === 'kill' ? untilKilled : `${write}; ${end}`;
+  const variables = Object.entries({ GROUP: groups, PEAK: peak * MIB, EVENTS: text, READY: ready });
   const environment = { variables: variables.map(([name, given]) => ({ name, value: String(given) })) };
   await scheduler.launch([{ taskId: taskId as TaskId, command: { value, environment } }]);
-  await scheduler.running(taskId);
-  if (end === 'kill') scheduler.send({ type: 'KILL', taskId: taskId as TaskId });
+
+  if (end === 'kill') {
+    await until(() => existsSync(ready));
+    scheduler.send({ type: 'KILL', taskId: taskId as TaskId });
+  }
+
+  // TASK_RUNNING may never come: the agent can see the exceeded limit before the executor's first update.
   return scheduler.ended(taskId);
 }
 
