@@ -40,12 +40,12 @@ export interface Row {
   /** The agent's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
   /**
-   * The agent's properties when they were last cached. They are compared to detect a change, which may alter the set of
-   * requests that can run on the agent.
+   * A snapshot of the agent's properties, such as its total resources. If the live properties differ from it, the
+   * scheduler checks again which requests can run on the agent.
    */
   profile: AgentProfile;
   hostname: string;
-  /** Breaks ties when agents are sorted by how much they have of scarce resources (cluster/ranks.ts). */
+  /** The tie-breaker for sorting agents, built from the hostname and other properties (cluster/ranks.ts). */
   sortKey: string;
   maintenance: Unavailability | null;
   isOfferable: boolean;
@@ -56,7 +56,7 @@ export interface Row {
   total: readonly number[];
   /** The resources that running services use on the agent, by kind. */
   services: readonly number[];
-  /** The agent's GPUs; null unless they are of several models. */
+  /** The agent's GPUs, if it has several GPU models. Null otherwise, because counting the GPUs is then enough. */
   gpus: readonly Gpu[] | null;
   free: number[];
   /** When the resources in use become free, earliest first. */
@@ -79,11 +79,13 @@ export interface QuotaUse {
 /** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive` (cluster/needs.ts). */
 export interface Layout {
   /**
-   * For each resource in `Shape.kinds`: whether the tasks take all that the agent has, except the part that services
-   * use.
+   * Which resources the request uses exclusively, in the order of `Shape.kinds`. If the flag for cpus is true, the
+   * request takes all cpus of an agent that services do not use.
    */
   readonly isWhole: readonly boolean[];
-  /** The number of agents that the tasks of a gang share. Null: each task has an agent to itself. */
+  /**
+   * The minimum and maximum number of agents that the gang may span. Null if each task must run on a different agent.
+   */
   readonly agents: { readonly min: number; readonly max: number } | null;
   /** The total resources of the next task or gang (`startAmounts` in cluster/quotas.ts), cached for one scan. */
   start: { readonly scan: number; readonly amounts: readonly number[] } | null;
@@ -100,19 +102,17 @@ export interface Shape {
   readonly client: Client;
   /** Any request with this shape; the constraints and the priority are read from it. */
   readonly sample: RequestRecord;
-  /**
-   * The resources that a task needs (`kinds`), and how much of each (`amounts`). `kinds` is null if the task needs a
-   * resource that no agent has ever had.
-   */
+  /** The indexes of the resources that a task needs. Null if it needs a resource that no agent has ever had. */
   readonly kinds: readonly number[] | null;
+  /** How much one task needs of each resource in `kinds`. */
   readonly amounts: readonly number[];
   /**
-   * For each of `kinds`: the minimum that the request takes on any agent that it uses. Without a layout, this equals
-   * `amounts`. With a layout, elements of `least` and of `amounts` may be 0.
+   * The minimum amount of each resource in `kinds` that the request takes on an agent. This is the size of one task,
+   * unless a layout sets a higher minimum per agent. With a layout, an element may be 0, here and in `amounts`.
    */
   readonly least: readonly number[];
   readonly layout: Layout | null;
-  /** The required GPU model; null: any. */
+  /** The GPU model that the tasks require; null if any model will do. */
   readonly gpuModel: string | null;
   /** The fixed port numbers that each task needs. */
   readonly ports: readonly number[];
@@ -141,16 +141,20 @@ export interface TaskClass extends Shape {
   readonly claimGroup: ClaimGroup;
   /** The requests in scheduling order. Never empty. */
   readonly entries: Entry[];
-  /** Agent ids. An `excluded` agent is never used; an `avoided` agent only if no other agent could run the tasks. */
+  /** The ids of the agents on which the tasks must not run. */
   excluded: ReadonlySet<string>;
+  /** The ids of the agents that the tasks use only as a last resort. */
   avoided: ReadonlySet<string>;
-  /** Whether `avoided` must be recomputed when agents change: an agent is avoided only while an alternative exists. */
+  /**
+   * Whether this is batch work that avoids agents because of failures. It avoids them only while other agents could run
+   * its tasks, so `avoided` must be recomputed whenever agents change.
+   */
   mayAvoid: boolean;
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
   running: Map<string, number> | null;
   /** Whether the first request would fit once all batch work has ended. Computed on demand; null until then. */
   hasCapacity: boolean | null;
-  /** Whether the next scan must try all agents. Otherwise it tries only those in `SchedulerCache.opened`. */
+  /** Whether the next scan must try this class on all agents, rather than only on agents with newly freed resources. */
   needsFullSearch: boolean;
   /**
    * The progress of the search for an agent in the current scan. `rows` lists the candidate agents found so far, `at`
@@ -173,7 +177,7 @@ export interface UserQueue {
   readonly client: Client;
   /** The user who submitted the jobs; null for the stated demand of a framework. */
   readonly user: string | null;
-  /** Identifies the client and user. It is the same for all tiers of that user. */
+  /** A key for the pair of client and user. A user has one queue for each tier, and all these queues share this key. */
   readonly owner: string;
   readonly tier: number;
   /** Never empty: a queue is removed with its last task class. */
@@ -200,7 +204,9 @@ export interface Entry {
   left: number;
   /** The class in which the request waits; null if `left` is 0. */
   taskClass: TaskClass | null;
-  /** The claims that keep the resources of ended tasks for this request (kinds `place` and `successor`). */
+  /**
+   * The claims that keep the resources of this request's finished tasks free, so that its next tasks can reuse them.
+   */
   places: readonly Claim[];
 }
 
@@ -226,11 +232,14 @@ export interface Claim {
   isPromised: boolean;
   /** Whether quota currently keeps the request from starting. */
   lacksQuota: boolean;
-  /** Whether short jobs may borrow the resources, because the claim waits for a task without a known end. */
+  /**
+   * Whether short jobs may borrow the claimed resources. They may while the claim waits for a task without a known end
+   * time, since the resources could otherwise stay idle indefinitely.
+   */
   isLending: boolean;
   /**
-   * Which tasks may borrow the claimed resources. `any` means no restriction. A set admits only preemptible tasks whose
-   * priority and role are listed in it (see `priorityClassOf`). Null until `updateLending` first sets the field.
+   * Which tasks may borrow the claimed resources: any task, or only preemptible tasks with one of the listed pairs of
+   * priority and role (see `priorityClassOf`). Null until `updateLending` has run.
    */
   borrowers: 'any' | ReadonlySet<string> | null;
   /** Whether the claim was recovered after a failover, and some of its agents have yet to reregister. */
@@ -263,8 +272,9 @@ export interface SchedulerCache {
   readonly names: readonly string[];
   /** For each kind: whether only some tasks need it, as with GPUs and ports. False for cpus and memory. */
   readonly isSpecial: readonly boolean[];
-  /** All agent rows, in the order in which agents are tried. `rowOf` has the same objects by agent index. */
+  /** All agent rows, in the order in which agents are tried. */
   rows: readonly Row[];
+  /** The agent rows by the index of their agent. */
   readonly rowOf: Map<number, Row>;
   /** The number of agents with reservations. */
   reservedRows: number;
@@ -280,11 +290,16 @@ export interface SchedulerCache {
   readonly claimGroups: Map<string, ClaimGroup>;
   readonly queues: Map<string, UserQueue>;
   readonly queuesOf: Map<RoleClients, Set<UserQueue>>;
-  /** The claims of the kind `start`, in the order in which they choose their agents. */
+  /**
+   * The claims for waiting requests, in the order in which they choose agents. Claims for restarts are not listed here.
+   */
   readonly claims: Set<Claim>;
   /** The claims that must choose their agents, again or for the first time, before the next scan. */
   readonly unassigned: Set<Claim>;
-  /** The agents on which something has become free since the last scan. Requests that did not fit retry only these. */
+  /**
+   * The agents on which resources have become free since the last scan. A request that did not fit in that scan is
+   * retried only on these agents.
+   */
   opened: Set<Row>;
   /** The agents whose free resources must be divided among their claims again. Empty after `updateCache`. */
   readonly staleKept: Set<Row>;

@@ -9,8 +9,8 @@ const OVERDUE_MS = 2 * DAY_MS;
 
 interface Policy {
   /**
-   * Long requests are sorted as if they had arrived later: by this time for each doubling of their duration, and by 3/4
-   * of this time for each doubling of their cpus.
+   * The sorting penalty for long and large requests. A request with twice the duration is sorted as if it had arrived
+   * this much later. A request with twice the cpus gets 3/4 of this penalty.
    */
   readonly doublingMs: number;
   /**
@@ -57,7 +57,10 @@ export function isBefore(a: Entry, b: Entry): boolean {
 export interface Standing {
   /** For a role or user, its share. For a tier, minus the tier's number, so that the highest tier sorts first. */
   readonly share: number;
-  /** When the next request began to wait, or when its user was last served if that is later. */
+  /**
+   * Breaks ties between equal shares. It is the later of two times: when the next request began to wait, and when its
+   * user was last served.
+   */
   readonly waitsSinceMs: number;
   readonly serial: number;
 }
@@ -67,7 +70,7 @@ export function comesFirst(a: Standing, b: Standing): boolean {
   return (a.share - b.share || a.waitsSinceMs - b.waitsSinceMs || a.serial - b.serial) < 0;
 }
 
-/** Priority and role as one key. These two decide whether work may preempt other work. */
+/** Combines a request's priority and role into one key. Both determine which other requests may preempt its tasks. */
 export function priorityClassOf({ sample, client }: Shape): string {
   return `${sample.priority ?? 0} ${client.role.name}`;
 }

@@ -1,4 +1,4 @@
-/** What the master needs from the allocator for queues (docs/run/queue.md); not part of the library's interface. */
+/** The allocator calls with which the master manages job queues (docs/run/queue.md). They are not public API. */
 import { checkRequest } from '../demand/demand-checks.js';
 import { wantedTasksOf } from '../demand/demand.js';
 import { compareRequest, demandIn, type StatedDemand, type UnmetRequest } from '../demand/stated-demand.js';
@@ -86,7 +86,7 @@ export class QueueCalls {
     return null;
   }
 
-  /** Sets the GPUs of an agent as it has reported them. They matter only if they are of several models. */
+  /** Records the GPUs that an agent has reported. They are stored only if the agent has several GPU models. */
   setGpus(agentId: string, gpus: readonly Gpu[]): void {
     const { scheduler, agents } = this.state;
     const index = agents.indexOf(agentId);
@@ -109,7 +109,7 @@ export class QueueCalls {
     return this.find(name)?.byId.get(requestOfTask(taskName))?.queued.isService ?? false;
   }
 
-  /** The present priority of a task's request; undefined if it is in no queue. */
+  /** The current priority of the request to which a task belongs; undefined if no such request is queued. */
   priorityOfTask(name: ClientName, taskName: string): number | undefined {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
     return record && (record.priority ?? 0);

@@ -37,8 +37,8 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
 }
 
 /**
- * Release 0.1 had no claims: its snapshots have promised starts, and requests for which resources were held. Converts
- * both to claims, which choose their agents in the first pass.
+ * Converts a snapshot of release 0.1, which had no claims. Each promised start, and each request for which resources
+ * were held, becomes a claim. The first pass chooses the agents of these claims.
  */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };

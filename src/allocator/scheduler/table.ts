@@ -27,7 +27,7 @@ export interface PromisedStart {
   readonly frameworkId: string;
   readonly role: string;
   readonly request: string;
-  /** Distinguishes the request from a later one with the same id. */
+  /** When the request began to wait. This distinguishes it from a later request with the same id. */
   readonly sinceMs: number;
   readonly fromMs: number;
   readonly parts: readonly { readonly agentId: string; readonly tasks: number }[];
@@ -35,20 +35,24 @@ export interface PromisedStart {
 
 export interface RecoveredPromise {
   readonly promise: PromisedStart;
-  /** The deadlines for the request to be submitted again, and for its agents to reregister. */
+  /** The deadline for the request to be submitted to the new leader. */
   readonly requestByMs: number;
+  /** The deadline for the promised agents to reregister. */
   readonly agentsByMs: number;
   hasClaim: boolean;
 }
 
 export class SchedulerTable {
-  /** Clients with a request that states a duration, or with a queue. */
+  /** The clients that the scheduler serves: each has a job queue, or has stated a request with a duration. */
   readonly clients = new Set<Client>();
-  /** The `clients` whose stated requests all have a duration. The allocation cycle offers them nothing. */
+  /**
+   * The clients that only the scheduler serves, because all their stated requests have a duration. The allocation cycle
+   * offers them nothing.
+   */
   readonly onlyPlanned = new Set<Client>();
   /** The `clients` that the next pass must read again: they have changed, or have offer filters that may expire. */
   readonly changedClients = new Set<Client>();
-  /** The indexes of agents that have changed since the last pass; empty without a cache. */
+  /** The indexes of the agents that have changed since the last pass. They are tracked only while a cache exists. */
   readonly changedAgents = new Set<number>();
   /**
    * When resources in use become free, by agent index. Lists are never empty, and each element has a finite time and
@@ -57,7 +61,7 @@ export class SchedulerTable {
   readonly ends = new Map<number, KnownEnd[]>();
   /** The claimed resources that are hidden from the engine, by agent index. No value is empty. */
   readonly withheld = new Map<number, Resources>();
-  /** The GPUs of the agents that have several models, by the index of the agent. */
+  /** The GPUs of each agent that has several GPU models, by agent index. */
   readonly gpus = new Map<number, readonly Gpu[]>();
   /**
    * By role name: the time until which the role's requests get no new promised start. This pause follows a claim that
@@ -65,8 +69,8 @@ export class SchedulerTable {
    */
   readonly cooldowns = new Map<string, number>();
   /**
-   * For each client: the agents on which it has launched tasks since the last complete pass. Clients that only the
-   * scheduler serves are left out.
+   * The agents on which each competing framework has launched tasks since the last complete pass. This shows whether a
+   * framework has overtaken a waiting request.
    */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
@@ -83,14 +87,18 @@ export class SchedulerTable {
   openOffers: Map<TreeNode, Map<string, number>> | null = null;
   /** The claims to restore when the cache is next built. */
   savedClaims: readonly ClaimSnapshot[] = [];
-  /** The previous leader's promised starts that still wait for their request or their agents. */
+  /**
+   * The previous leader's promised starts whose request has yet to be resubmitted, or whose agents have yet to
+   * reregister.
+   */
   readonly recovered = new Set<RecoveredPromise>();
   /** Whether quotas, reservations or failing agents have changed since the last pass. */
   isOutdated = false;
   /** Whether anything has changed since the last pass. */
   isStale = false;
-  /** When the last pass ran (`passedMs`), and when `searchesLeft` was last refilled (`renewedMs`). Null if never. */
+  /** When the last pass ran; null before the first pass. */
   passedMs: number | null = null;
+  /** When `searchesLeft` was last refilled; null before the first refill. */
   renewedMs: number | null = null;
   /** How many more searches for a promised start may run in this allocation interval. This bounds their CPU time. */
   searchesLeft = 0;

@@ -157,8 +157,9 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 }
 
 /**
- * Reads the changed agents into the cache. `changedIds` has the agents that were added or removed, or whose properties
- * changed. `reshaped` has the same agents, plus the agents on which the resources used by services changed.
+ * Reads the changed agents into the cache. Returns the ids of the agents that were added, removed or reconfigured
+ * (`changedIds`). Also returns the agents whose capacity may have changed (`reshaped`), which includes agents on which
+ * a service has started or ended.
  */
 function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;

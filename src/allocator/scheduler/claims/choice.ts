@@ -1,6 +1,7 @@
 /**
- * Chooses the agents that a `start` claim holds. An agent has at most one such claim. Older claims choose first. If a
- * claim finds too few agents, younger claims may take no agent that would suit the older claim. So no claim starves.
+ * Chooses the agents on which resources are claimed for a waiting request. Each agent has at most one such claim, and
+ * older claims choose first. While an older claim cannot get enough agents, younger claims may not take any agent that
+ * it could use. This prevents starvation.
  */
 import type { AllocatorState } from '../../state.js';
 import { groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
@@ -13,14 +14,14 @@ import { updateLending } from './lending.js';
 import { LATE_MS, placementsOf, type Search, type TimeSlot, soonestSlots, visitSlots } from './soonest.js';
 
 /**
- * After this time, a claim with an unknown start also holds a second agent, in case the first never becomes free. The
- * second agent is exchanged for another whenever the claim's age doubles.
+ * If a claim is this old and its start time is still unknown, it also claims a second agent, in case the first never
+ * becomes free. A different second agent is chosen at an age of 30 s, 60 s, 120 s, and so on.
  */
 const SECOND_AGENT_MS = 15_000;
 
 /**
- * Bounds CPU time: how many agents may be examined to improve claims (in each pass), and to find promised starts (in
- * each allocation interval).
+ * The maximum number of agents that optional searches may examine, which bounds their CPU time. Searches that improve
+ * existing claims get this many in each pass. Searches for new promises get this many in each allocation interval.
  */
 const ROWS_PER_PASS = 50_000;
 
@@ -84,8 +85,8 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
 }
 
 /**
- * The time slots that begin by the gang's start (`fromMs`), latest first. The gang claims the agents that become free
- * last, so that agents that are free earlier stay available to other requests.
+ * Lists the agents' time slots that are free by the gang's start time (`fromMs`), latest first. The gang prefers agents
+ * that become free just in time, which leaves agents that are free earlier to other requests.
  */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
   const group = groupOf(search.taskClass, last.row);
@@ -112,8 +113,8 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * The earliest time at which quota allows the claim's tasks to start. The quota that other claims need never pushes
- * this time past the claim's current start time, because newer claims had to leave enough quota for this claim.
+ * The earliest time at which the role has enough quota left for the claim's tasks. Other claims need quota too, and can
+ * delay this time. But they cannot delay it beyond the start time that this claim already has.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -134,8 +135,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const { taskClass, nowMs, count } = search;
   const leastMs = quotaStartOf(cache, claim, taskClass, nowMs);
 
-  // Even if quota forbids the start, the tasks may fit into reservations, which need no further quota. Whether they do
-  // is known only when they start.
+  // The role may be out of quota but have reserved resources, which tasks can use without further quota. The scheduler
+  // cannot predict when the tasks will fit into those reservations, so the start time stays unknown.
   const isUncertain = leastMs === Infinity && hasReservations(cache, taskClass);
   const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(cache, search);
   const last = soonest.at(-1);
@@ -164,7 +165,7 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
-/** Gives a claim the chosen agents and start time. Returns the agents that claims of lower tiers lose as a result. */
+/** Gives a claim the chosen agents and start time. This may displace claims of lower tiers; returns their agents. */
 function apply(
   { clockMs }: AllocatorState,
   cache: SchedulerCache,
@@ -185,9 +186,10 @@ function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: re
 }
 
 /**
- * Creates a claim for the class's first request. The new claim may displace claims of lower tiers; the agents of those
- * claims are returned. To save time in a large cluster, the search first tries only the agents in `likely` that have
- * some of each needed resource free. `reviseClaims` searches all agents later.
+ * Creates a claim for the class's first request. This may displace claims of lower tiers; returns their agents.
+ *
+ * In a large cluster, the agents in `likely` are tried first, to avoid a full search. `reviseClaims` looks for better
+ * agents later.
  */
 export function beginClaim(
   state: AllocatorState,
@@ -212,7 +214,7 @@ export function findPromise(state: AllocatorState, cache: SchedulerCache, taskCl
   return choice.fromMs === Infinity ? null : choice;
 }
 
-/** Creates the claim that `findPromise` has found. Returns the agents that claims of lower tiers lose. */
+/** Creates the claim that `findPromise` has found. This may displace claims of lower tiers; returns their agents. */
 export function beginPromise(
   state: AllocatorState,
   cache: SchedulerCache,

@@ -102,8 +102,9 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
 
 /** Replaces the agents of a claim, without recomputing `ClaimPart.kept`. Returns the affected agents. */
 function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
-  // For `place` and `successor` claims, reuse the unchanged parts. The resources that they keep do not depend on a
-  // start time, and are costly to recompute on an agent with many services.
+  // A claim for a restart or a successor task reuses its records for agents on which its number of tasks is unchanged.
+  // Recomputing them is costly on an agent with many services. A `start` claim cannot reuse its records, because they
+  // depend on its start time.
   const before = claim.parts;
   const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
   const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
@@ -125,9 +126,9 @@ function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly 
 }
 
 /**
- * Creates or updates the claims that keep the resources of a request's ended tasks: a `place` claim on the agents in
- * `keptOn`, and a `successor` claim on the agents in `endedOn`. Removed and unsuitable agents are skipped.
- * `updateCache` later computes how much the claims keep on each agent.
+ * Creates or updates the claims that keep the resources of a request's finished tasks. One claim is for instances that
+ * will restart (`keptOn`), and one is for the request's next tasks (`endedOn`). Removed and unsuitable agents are
+ * skipped. `updateCache` computes the claimed amounts later.
  */
 export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
@@ -148,8 +149,9 @@ export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: E
 }
 
 /**
- * The sort key for dividing an agent's free resources among its claims; the lowest is served first. A `place` or
- * `successor` claim is served before the `start` claim, unless the `start` claim has a higher tier in the same role.
+ * The order in which the claims on an agent get its free resources, lowest value first. Claims on the resources of
+ * finished tasks come before the claim of a waiting request (`start`), unless that request has a higher tier in the
+ * same role.
  */
 function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
   if (claim.kind === 'start') return 1;
@@ -181,8 +183,8 @@ function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: r
   const pools = poolsFor(cache, shape, row);
   const kept = left.map(() => 0);
 
-  // If the claim waits for a GPU whose release time is unknown, do not keep the agent's cpus idle meanwhile. A
-  // GPU that is in use by a task with a time limit counts as free here, because it is certain to be released.
+  // If the request waits for a special resource, such as a GPU, that is held by a task without a time limit, the wait
+  // may be very long. Then claim only the special resources, so that the agent's cpus and memory do not sit idle.
   const isOnlySpecial =
     claim.kind === 'start' &&
     fromMs === Infinity &&

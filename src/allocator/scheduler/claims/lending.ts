@@ -17,8 +17,8 @@ import type { SchedulerCache, Claim, ClaimPart } from '../model.js';
 const NO_BORROWERS: ReadonlySet<string> = new Set();
 
 /**
- * Whether the claim waits for a task without a time limit on this agent. That is so if the claim's tasks would not fit
- * even after all tasks with a limit have ended, and with the extra resources `more`.
+ * Whether a task without a time limit blocks the claim on this agent: the claim's tasks would not fit even after all
+ * tasks with a limit have ended. The optional resources `more` are counted as free.
  */
 export function isBlocked(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;

@@ -122,8 +122,9 @@ function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim
 }
 
 function keepOn(cache: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
-  // A new leader counts time limits from the start times that agents report, which are slightly later than the
-  // launches. So tasks may now end just after the promised time; move the claim's start to match.
+  // A new leader computes the deadlines of running tasks from the start times that agents report. These are slightly
+  // later than the launch times that the old leader used. If a deadline now falls just after the promised start, delay
+  // the claim's start to that deadline.
   const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
   if (fromMs === claim.fromMs && hasParts(claim, placements)) return;

@@ -5,9 +5,7 @@ import type { SchedulerCache } from '../model.js';
 import { reorder } from '../requests/task-classes.js';
 import { newClaim, setParts } from './claims.js';
 
-/**
- * Saves the `start` claims in order. `place` and `successor` claims are not saved: they are rebuilt from the requests.
- */
+/** Saves the claims of waiting requests, in order. The other kinds of claims can be rebuilt from the requests. */
 export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
   const { cache, savedClaims } = scheduler;
   if (cache === null) return savedClaims;

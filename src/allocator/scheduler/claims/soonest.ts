@@ -16,11 +16,11 @@ export const LATE_MS = 60_000;
 export interface TimeSlot {
   readonly row: Row;
   readonly tasks: number;
-  /** 0 if the tasks fit now; Infinity if they must wait for tasks without a known end. */
+  /** When the tasks fit: 0 if they fit now, and Infinity if they must wait for tasks without a known end time. */
   readonly startMs: number;
   /**
-   * Ranks slots with an unknown `startMs`; lower is better. It is the fraction of the needed resources that is still
-   * missing after all tasks with a known end have ended.
+   * The fraction of the needed resources that is still missing after all tasks with a known end time have finished.
+   * Among slots with an unknown `startMs`, the slot with the smallest fraction is preferred.
    */
   readonly missing: number;
   /** Whether `startMs` relies on an estimated end. */
@@ -81,9 +81,11 @@ function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): numb
 }
 
 /**
- * How many tasks fit into `free`, which may include resources that running tasks will release in the future. The
- * scheduler does not know which GPUs those tasks will release. So if only some of the agent's GPUs have the required
- * model, only the matching GPUs that are free now count (unless the request takes the whole agent).
+ * How many tasks fit into `free`, the amounts that the agent will have free at some future time.
+ *
+ * If the tasks need one of the agent's several GPU models, only the GPUs that are free now count, because the scheduler
+ * cannot predict which model will be released. Requests for whole agents are exempt, since they wait for all GPUs
+ * anyway.
  */
 function tasksIn(cache: SchedulerCache, taskClass: TaskClass, row: Row, free: readonly number[]): number {
   const isOfModel = usesSomeGpus(taskClass, row) && taskClass.layout?.isWhole.includes(true) !== true;
@@ -167,8 +169,8 @@ export function placementsOf(slots: readonly TimeSlot[], count: number): Placeme
 }
 
 /**
- * The earliest time slots that hold the gang on a number of agents that its layout allows; empty if there are none.
- * REQUIRES: `slots` is sorted by time.
+ * Selects the earliest time slots that fit the whole gang within its minimum and maximum number of agents. Returns an
+ * empty list if that is impossible. REQUIRES: `slots` is sorted by time.
  */
 function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] {
   const packFirst = (count: number): Placement[] | null =>

@@ -45,10 +45,11 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 }
 
 /**
- * Call this after a client has released resources on an agent. It reduces the amounts that the client is expected to
- * release there later, so that they do not exceed what the client still holds. The scheduler does not know which task
- * has finished. To avoid expecting resources too early, it drops estimated end times first, then the earliest end
- * times.
+ * Call this after a client has released resources on an agent. It removes recorded end times until they cover no more
+ * resources than the client still holds there.
+ *
+ * The scheduler does not know which task has finished. It removes estimates first and then the earliest times, so that
+ * it never expects resources too early.
  */
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
   const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];

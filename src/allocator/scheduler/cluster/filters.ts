@@ -55,7 +55,10 @@ export function allowedOn(taskClass: TaskClass, row: Row): number {
   return suits(taskClass, row) ? taskClass.maxPerAgent - (taskClass.running?.get(id) ?? 0) : 0;
 }
 
-/** The first time from `startMs` on at which a task would not run into the agent's maintenance; maybe Infinity. */
+/**
+ * The earliest time, at or after `startMs`, at which a task can start without overlapping the agent's maintenance
+ * window. Returns Infinity if the task must wait for a window that has no end.
+ */
 export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, startMs: number): number {
   if (maintenance === null) return startMs;
 
@@ -75,8 +78,8 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
 }
 
 /**
- * Whether tasks of this shape may borrow from the claim. If the claim's request may preempt, only tasks that it could
- * preempt may borrow.
+ * Whether the claim accepts tasks of this shape as borrowers. A request that may preempt lends only to tasks that it
+ * could preempt, so that it can get the resources back.
  */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
   return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
@@ -138,7 +141,10 @@ export function tasksNow(
   return Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
-/** The free GPUs of the required model, minus claimed GPUs that this class may not use. REQUIRES: `usesSomeGpus`. */
+/**
+ * The agent's free GPUs of the required model, minus the GPUs that claims keep from this class. REQUIRES: only some of
+ * the agent's GPUs have that model (`usesSomeGpus`).
+ */
 function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs: number): number {
   const pools = poolsFor(cache, taskClass, row);
   let gpus = freeGpusOfModel(cache, taskClass, row);
@@ -228,8 +234,8 @@ export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolea
 }
 
 /**
- * Whether the agent has too little of a special resource free for this many tasks. Special resources are all but cpus
- * and memory, for example GPUs. If the shape `except` is given, the resources that it needs are left out of the check.
+ * Whether these tasks do not fit on the agent for lack of a special resource, which is anything but cpus and memory
+ * (GPUs, for example). Resources that the optional shape `except` also needs are not checked.
  */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
@@ -239,9 +245,8 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Compare with the amount that the tasks request, even if the job takes whole agents. Such a job takes all of an
-    // agent's GPUs, so one busy GPU would otherwise suggest that it waits only for GPUs, although it needs the cpus
-    // too.
+    // Use the requested amount, even for a job that takes whole agents. If all of the agent's GPUs counted as needed,
+    // one busy GPU would mark the job as waiting for GPUs, and other jobs could keep taking the cpus that it needs.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }

@@ -10,8 +10,8 @@ export function countsAgents({ layout, gangSize }: Shape): boolean {
 }
 
 /**
- * Spreads the gang over the first agents in `candidates`, using as few as possible. Returns null if the gang does not fit,
- * or if the layout does not allow that number of agents.
+ * Spreads the gang over the first agents in `candidates`, using as few as possible. Returns null if the gang does not
+ * fit, or if the layout does not allow that number of agents.
  */
 export function packFirst({ layout, gangSize }: Shape, candidates: readonly Placement[]): Placement[] | null {
   const { min = 1, max = Infinity } = layout?.agents ?? {};

@@ -28,7 +28,10 @@ function roleOf(pool: string): string {
   return pool.endsWith(REFINED) ? pool.slice(0, -REFINED.length) : pool;
 }
 
-/** The pools in an agent's total resources: the unreserved pool, then the reserved pools in their order of use. */
+/**
+ * Lists the names of an agent's pools. The unreserved pool comes first, followed by the reserved pools in the order in
+ * which tasks use them (a child role's before its parent's).
+ */
 export function poolsIn(total: Resources): readonly string[] {
   if (total.lots.every(({ descriptor }) => descriptor.reservedRole === null)) return ONLY_UNRESERVED;
   const pools = new Set(total.lots.map(({ descriptor }) => poolOf(descriptor)));
@@ -66,12 +69,15 @@ export function sumOfPools(vector: readonly number[], kind: number, kinds: numbe
   return sum;
 }
 
-/** The key of a resource in `plannedAmounts`: `cpus` or `(ads) cpus`. Roles have no spaces, so keys are unique. */
+/**
+ * The map key for a resource in a pool: `cpus` for unreserved cpus, and `(ads) cpus` for cpus reserved for the role
+ * `ads`. Role names contain no spaces, so the keys are unambiguous.
+ */
 export function keyOf(pool: string, name: string): string {
   return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;
 }
 
-/** The `keyOf` for a lot's pool and name; null for resources that the scheduler does not place, such as volumes. */
+/** The map key of a lot (see `keyOf`). Null for resources that the scheduler does not place, such as volumes. */
 export function keyOfLot(lot: Lot): string | null {
   return isPlain(lot) ? keyOf(poolOf(lot.descriptor), lot.descriptor.name) : null;
 }

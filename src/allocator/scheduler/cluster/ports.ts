@@ -1,6 +1,6 @@
 /**
- * Chooses the ports of an offer. The scheduler only counts ports, but some requests need fixed port numbers. Other jobs
- * get those numbers last, since a service cannot restart while another task listens on its port.
+ * Chooses the port numbers for an offer. Most tasks accept any port, but some need a fixed number, such as 8080. Other
+ * jobs get such a number only as a last resort, since a service cannot restart while another task listens on its port.
  */
 import { ranges } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
@@ -41,7 +41,10 @@ export interface PortNeed {
   readonly fixed: readonly number[];
 }
 
-/** Removes the ports that `others` need from the resources, but always leaves enough for `own`. */
+/**
+ * Removes the ports that other tasks need (`others`) from an offer's resources. The offer always keeps enough ports for
+ * its own tasks (`own`).
+ */
 export function leavePorts(resources: Resources, own: PortNeed, others: PortNeed): Resources {
   const all = portsIn(resources);
   const open = all.minus(numberedPorts(all, own.fixed));

@@ -99,10 +99,10 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
 }
 
 /**
- * Lists the claims of other requests for which quota must be left over if this request starts at `startMs`. Quota is
- * left for every claim with a known start time. It is also left for older claims that are waiting for quota, unless
- * this request's own claim has a start time. A claim is ignored if this request has a higher tier, or may borrow the
- * claimed resources.
+ * Lists the other claims for which this request must leave quota unused if it starts at `startMs`.
+ *
+ * These are all claims with a known start time. If the request has no known start time itself, older claims that wait
+ * for quota are included too. Claims of lower tiers, and claims from which the request may borrow, are left out.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -150,7 +150,7 @@ export function quotaLeftNow(cache: SchedulerCache, entry: Entry, shape: Shape, 
   return quotaLeftOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
 }
 
-/** Whether the remaining quota `quotaLeft` is too small for the shape's next task or gang. Ignores reservations. */
+/** Whether the remaining quota is too small for the shape's next task or gang. Ignores reservations. */
 export function isShortOf(cache: SchedulerCache, quotaLeft: readonly number[] | null, shape: Shape): boolean {
   return quotaLeft !== null && startAmounts(cache, shape).some((amount, at) => amount > quotaLeft[at]!);
 }

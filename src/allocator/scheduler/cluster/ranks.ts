@@ -8,7 +8,10 @@ import type { AgentRecord } from '../../agents/agent-record.js';
 import type { SchedulerCache, Row } from '../model.js';
 import { sumOfPools } from './pools.js';
 
-/** The weight of a resource in an agent's scarcity; default: 1. Disks differ widely, but few jobs ask for disk. */
+/**
+ * How strongly each resource counts when agents are ranked by size; the default is 1. Disk counts little, because disk
+ * sizes differ widely but few jobs ask for disk.
+ */
 const WEIGHTS: ReadonlyMap<string, number> = new Map([
   ['ports', 0],
   ['disk', 0.1],
@@ -26,8 +29,8 @@ export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): str
 }
 
 /**
- * Sorts the agents by scarcity. Call it after agents are added, removed or changed, since scarcity depends on all
- * agents.
+ * Sorts the agents so that agents with GPUs or a large fraction of the cluster's resources are tried last. Call it
+ * after any agent is added, removed or changed, since that changes the fractions of all agents.
  */
 export function rankRows(cache: SchedulerCache): void {
   const { names, rowOf } = cache;

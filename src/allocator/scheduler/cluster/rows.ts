@@ -60,8 +60,8 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   if (cache.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(cache, agent);
   addToSums(cache, row, 1);
 
-  // Retry waiting requests on this agent if resources became free, but also if a service has started. A request for a
-  // whole agent takes only what services do not use, so it needs less after a service has started.
+  // Retry waiting requests on this agent if resources became free, or if the agent or its services changed. Even a new
+  // service can help: a request for a whole agent waits for all resources except those of services.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;

@@ -11,7 +11,9 @@ export class Candidates {
   /** The agents that have passed the filter so far. */
   readonly known: Row[] = [];
   private examined = 0;
-  /** For each resource, an amount that no candidate agent's free amount exceeds. Null until `tighten` is called. */
+  /**
+   * For each resource, an upper bound of the free amount on any one candidate agent. Null until `tighten` is called.
+   */
   private most: number[] | null = null;
   private starts = -1;
   private bySize: Map<string, Candidates> | null = null;
@@ -20,7 +22,9 @@ export class Candidates {
     private readonly kinds: number,
     private readonly source: readonly Row[],
     private readonly isSelected: (row: Row) => boolean,
-    /** The list that this list filters further. When `source` runs out, the parent is asked for another agent. */
+    /**
+     * Set if `source` is the lazily filled list of another `Candidates` object. This parent extends `source` on demand.
+     */
     private readonly parent: Candidates | null = null,
   ) {}
 
@@ -54,7 +58,7 @@ export class Candidates {
     return selected;
   }
 
-  /** Recomputes the bound `most`, unless no task has started since the last call. */
+  /** Recomputes the largest free amounts on any candidate agent (`most`), if tasks have started since the last call. */
   tighten(starts: number): void {
     if (starts === this.starts) return;
 

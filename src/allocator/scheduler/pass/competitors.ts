@@ -1,10 +1,10 @@
 /**
- * Fair sharing between the scheduler's requests and their competitors: the clients that wait for offers of the
- * allocation cycle. The scheduler runs first and could take everything. So it defers a start until after the cycle,
- * unless enough stays free for all competitors with a lower or equal share to catch up.
+ * Shares resources fairly between the scheduler's requests and their competitors: the frameworks that get offers from
+ * the allocation cycle. The scheduler runs before the cycle, and could take everything. So a request waits until after
+ * the cycle if starting it would leave competitors too little to reach the same share.
  *
- * An idle competitor keeps its low share for ever, so a request could keep waiting while clients with higher shares take
- * the resources. `haveOvertaken` detects this, and the request may then get a claim.
+ * An idle competitor never catches up, so the request could wait for ever while other frameworks take the resources.
+ * `haveOvertaken` detects this, and the request may then get a claim.
  */
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isPlanned } from '../../demand/demand.js';
@@ -31,11 +31,9 @@ interface Party {
   readonly weight: number;
   /** The client that this node stands for; null if the node is a role. */
   readonly client: Client | null;
-  /**
-   * The sibling nodes that compete for resources: competing clients, or roles with such a client. The list is filled
-   * lazily, and `examined` is the number of siblings that have been checked.
-   */
+  /** The siblings in the sorter tree that also want resources. The list is filled lazily. */
   readonly competingSiblings: Party[];
+  /** How many siblings have been checked for `competingSiblings` so far. */
   examined: number;
 }
 
@@ -73,9 +71,8 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Repeat the check, ignoring competitors that have declined all of these agents and still have offer filters on
-    // them. The allocation cycle would not offer them these agents anyway. This check is last to avoid reading filters
-    // needlessly.
+    // Repeat the check without the competitors that have offer filters on all of these agents, since they would not be
+    // offered the agents anyway. Reading filters is costly, so this check comes last.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
@@ -117,10 +114,11 @@ export class Competitors {
   }
 
   /**
-   * Whether the competitors' deficit is large, as decided by `isLarge`. The deficit is the fraction of the cluster that
-   * the competitors need to catch up once the request has gained `share`. For example, if the request's role grows to
-   * 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits are summed over the siblings at
-   * each level of the sorter tree. The optional filter `counts` selects the competitors to consider.
+   * Computes the competitors' deficit, and returns whether `isLarge` accepts it.
+   *
+   * The deficit is the fraction of the cluster that competitors need to catch up after the request has gained `share`.
+   * If the request's role grows to 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits
+   * are summed over all levels of the sorter tree. If `counts` is given, it selects the competitors to include.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
@@ -138,13 +136,16 @@ export class Competitors {
     return false;
   }
 
-  /** A cheap upper bound of the deficit (see `hasDeficit`). It assumes that every sibling competes and has share 0. */
+  /**
+   * A cheap upper bound for the fraction of the cluster that competitors need to catch up with this request. It assumes
+   * that all other roles and clients compete, and hold nothing.
+   */
   private deficitAtMost({ client, record }: Entry, share: number): number {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // The bound assumes that only shares decide the order, and that no share is below 0. Priorities break the first
-    // assumption. Hierarchical DRF breaks the second: subtracting unanswered offers can make a share negative.
+    // No bound is known if priorities can override the order of shares. The same holds under hierarchical DRF, where a
+    // share can be negative after unanswered offers are subtracted.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;
@@ -174,8 +175,8 @@ export class Competitors {
   }
 
   /**
-   * Appends the next competing sibling to `own.competingSiblings`; false if none is left. Siblings are examined in the
-   * order of their names, so that the sum of their deficits does not depend on the indexes of clients.
+   * Finds one more sibling in the sorter tree that wants resources, and appends it to `own.competingSiblings`. Returns
+   * false if none is left. Siblings are examined in name order, which keeps floating-point sums over them reproducible.
    */
   private findCompetingSibling(own: Party): boolean {
     const siblings = own.node.parent!.children;
@@ -193,8 +194,8 @@ export class Competitors {
   }
 
   /**
-   * Whether the node is a competing client for which `counts` returns true, or a role with such a client. `owner` is
-   * the client that the node stands for, or null if the node is a role.
+   * Whether the node's subtree contains a client that wants resources and passes the filter `counts`. `owner` is the
+   * node's client, or null if the node is a role.
    */
   private hasCompetitor(node: TreeNode, owner: Client | null, counts: ClientTest): boolean {
     if (owner !== null) return competes(this.state, owner) && counts(owner);

@@ -1,6 +1,6 @@
 /**
- * Yields the waiting requests in fair-share order. It is a tree of heaps: roles, then tiers, then users. Each start
- * raises shares along its path, so the order changes during the iteration.
+ * Yields the waiting requests in fair-share order, from a tree of heaps: roles, then tiers, then users. Starting a task
+ * raises the shares of its user and roles, so the order changes during the iteration.
  */
 import { groupBy } from '../../../base/group-by.js';
 import { Heap } from '../../../base/heap.js';
@@ -36,11 +36,11 @@ interface QueueNode {
   /** The smallest share among the children whose request did not fit in this scan. */
   leastPassed: number;
   /**
-   * Set on a tier's node when its heap of users must be sorted again. That happens when one of these users starts a
-   * task in a higher tier, which raises the user's share in all tiers.
+   * Whether this tier's heap of users is out of order. A user has the same share in all tiers, so starting a task in
+   * one tier changes the user's position in the others.
    */
   isUnsorted: boolean;
-  /** For a user: that user's nodes in all tiers of the role. */
+  /** If this node is a user: all nodes of that user in the role, one for each tier in which the user has requests. */
   sameUser: QueueNode[];
 }
 
@@ -102,8 +102,8 @@ export class FairQueue<T extends Waiting = Entry> {
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // The preemption code passes no `names`, because it always orders roles by dominant share, even with a custom
-        // sorter.
+        // A custom sorter is applied only if the caller provides the resource names. Preemption omits them on purpose,
+        // because it always orders roles by dominant share.
         if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);

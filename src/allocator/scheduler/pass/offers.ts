@@ -14,13 +14,14 @@ import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
 
 /**
- * The master's cost of making an offer, and of starting a job, relative to the cost of one task. A pass stops when the
- * summed cost reaches `offersPerRun`.
+ * Making an offer costs the master about as much work as starting this many tasks. A pass sums such costs, and stops
+ * when they reach `offersPerRun`.
  */
 const TASKS_PER_OFFER = 4;
+/** Starting a job costs the master about as much work as starting this many tasks. */
 const TASKS_PER_REQUEST = 6;
 
-/** The start time that users see: `fromMs` plus the safety margin. */
+/** The start time of a claim as it is shown to users. It includes a margin for running tasks to exit. */
 export function withMargin({ fromMs }: Pick<Claim, 'fromMs'>): number {
   return fromMs + START_MARGIN_MS;
 }
@@ -71,7 +72,10 @@ export class Starts {
     this.byEntry.get(entry)!.push(start);
   }
 
-  /** Turns the starts that were added since the last call into offers, so that they count for their clients' shares. */
+  /**
+   * Makes offers for the tasks that were placed since the last call. Their resources then count for the clients'
+   * shares.
+   */
   book(): void {
     for (const [entry, starts] of this.byEntry) this.offer(entry, starts);
     this.byEntry.clear();

@@ -55,10 +55,11 @@ export function addOpenOffers(state: AllocatorState, offers: Iterable<OpenOffers
 }
 
 /**
- * The part of `held` that counts towards a dominant share. Resources of running tasks count in full. Resources in
- * unanswered offers count only as far as tasks could use them. For example, offers with 1 % of the cluster's cpus and
- * 50 % of its memory count as 1 % of each. That is the smallest offered fraction among cpus, memory and any other
- * resource that the running tasks use.
+ * Returns the part of a role's or client's resources (`held`) that counts for its dominant share. Running tasks count
+ * in full, but unanswered offers only as far as tasks could use them.
+ *
+ * For example, offers with 1 % of the cluster's cpus and 50 % of its memory count as 1 % of each, because the cpus run
+ * out first. Other resources, such as GPUs, are considered only if the running tasks use them.
  */
 export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
   const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));

@@ -9,7 +9,10 @@ import { isOldEnough, outranks } from '../order.js';
 import type { Competitors } from './competitors.js';
 import type { AgentSearch } from './search.js';
 
-/** Until a request has waited this long, requests of its own tier or of other roles may overtake it. */
+/**
+ * A request that does not fit may be overtaken for this long before it gets a claim to protect it. Against lower tiers
+ * of its own role, it is protected at once.
+ */
 const OVERTAKE_MS = 10_000;
 
 export class PassedOver {
@@ -46,9 +49,9 @@ export class PassedOver {
   }
 
   /**
-   * Call this before a request starts. If that start would delay earlier requests that did not fit, those requests get
-   * claims first. If the starting request has a claim itself, only earlier requests of higher tiers get claims. Returns
-   * whether any claim was made.
+   * Call this before a request starts. It gives claims to the requests that are ahead in the queue, did not fit, and
+   * would be delayed by this start. If the starting request has a claim itself, only requests of higher tiers are
+   * protected in this way. Returns whether any claim was made.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -65,10 +68,11 @@ export class PassedOver {
   }
 
   /**
-   * Gives claims to requests that did not fit. Without a claim, the allocation cycle would offer each freed resource to
-   * frameworks, and a large request would never fit. A request gets a claim in two cases. First, no competitor is ahead
-   * of it in fair-share order. Second, a competitor behind it has launched a task, which shows that the competitors
-   * ahead did not want the resources.
+   * Gives claims to requests that did not fit. Otherwise the allocation cycle would offer each freed resource to
+   * frameworks, and a large request would never fit.
+   *
+   * A request gets no claim while a framework is ahead of it in fair-share order. The exception is when a framework
+   * further back has launched a task, which shows that the frameworks ahead do not want the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -115,7 +119,7 @@ export class PassedOver {
     return clockMs - head.sinceMs >= OVERTAKE_MS && isOldEnough(settings.planOrder, head, clockMs);
   }
 
-  /** Gives a claim to each passed-over class that satisfies `isChosen`. Returns whether there was any. */
+  /** Gives claims to the task classes that did not fit and satisfy `isChosen`. Returns whether any claim was made. */
   private claimFor(isChosen: (taskClass: TaskClass) => boolean): boolean {
     const { state, cache, search, unclaimed } = this;
     if (unclaimed.length === 0) return false;

@@ -118,7 +118,8 @@ export class Scan {
       return 'deferred';
     }
 
-    // A new claim may hold the resources that were just found. The cursor stays, so this request is attempted again.
+    // Earlier requests that did not fit may claim these resources first. If any does, return without advancing the
+    // cursor, so that this request searches for agents again.
     if (passed.claimBefore(taskClass, placements)) return 'complete';
 
     const share = shareOfStart(state, cache, entry, amounts);
@@ -141,8 +142,8 @@ export class Scan {
     if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
-    // A claim group has one claim at a time, and this start has ended it. A request that was skipped earlier may get the
-    // next claim, so go back to the front of this user's queue.
+    // This start has ended the request's claim. Requests of one user that need the same agents get one claim at a time,
+    // so a request that was skipped earlier may get a claim now. Go back to the front of the user's queue.
     cursor.at = 0;
     if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';
@@ -166,9 +167,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // This task can take a GPU that another request has claimed, if the task has a higher tier or is a restarting
-    // service. That claim then waits for a GPU again, and releases the cpus that it kept. Start nothing else on the
-    // agent in this scan, so that the next scan hands out those cpus in fair-share order.
+    // A task of a higher tier, or a restarting service, may take a GPU that another request has claimed. A claim that
+    // lacks its GPU releases the agent's cpus. Block the agent for the rest of this scan, so that the next scan hands
+    // out those cpus in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -179,8 +180,8 @@ export class Scan {
   }
 
   /**
-   * If resources were kept on this agent for a restart of the service, stops keeping them for one instance, because the
-   * new offer now holds them. Resources kept on other agents stay claimed until the instance is launched.
+   * Call this when an instance is offered resources on an agent. If the request has a restart claim there, the claim
+   * shrinks by one instance, because the offer now holds those resources. Claims on other agents stay until the launch.
    */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);

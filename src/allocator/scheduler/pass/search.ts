@@ -10,8 +10,8 @@ import { Candidates } from './candidates.js';
 const NOWHERE: readonly Placement[] = [];
 
 /**
- * If less than this fraction of all agents is in `SchedulerCache.opened`, sorting that set is cheaper than filtering
- * the sorted list of all agents.
+ * If less than this fraction of the agents has newly freed resources, sorting those agents is cheaper than picking them
+ * out of the sorted list of all agents.
  */
 const FEW_ROWS = 0.1;
 
@@ -56,8 +56,8 @@ export class AgentSearch {
   }
 
   /**
-   * The agents on which some of the class's bottleneck resource is free. The bottleneck is the resource whose free
-   * amount in the whole cluster is enough for the fewest tasks.
+   * The agents that have a free amount of the task class's bottleneck resource. The bottleneck is the resource that
+   * would run out first if the cluster were filled with these tasks.
    */
   rowsFor(taskClass: TaskClass): readonly Row[] {
     return this.allFor(taskClass).rows;

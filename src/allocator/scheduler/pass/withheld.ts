@@ -13,9 +13,8 @@ import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
- * Recomputes which resources are hidden from the engine on the agents that have changed. If any role has a quota
- * guarantee, this is done for all agents with claims, because the total hidden in the cluster must leave enough for
- * unmet guarantees.
+ * Recomputes the claimed resources that are hidden from the engine. Normally only changed agents are updated. But quota
+ * guarantees cap the total that may be hidden in the cluster, so with guarantees all agents with claims are updated.
  */
 export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const { names, staleWithheld, free } = cache;
@@ -31,8 +30,8 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * The free resources that these claims keep on an agent. `surplus` says how much of each unreserved resource may still
- * be withheld in the whole cluster. The result is capped by `surplus`, and then subtracted from it.
+ * Returns the free resources that these claims keep on an agent. `surplus` has the cluster-wide amounts of unreserved
+ * resources that may still be withheld. The function stays within these amounts, and deducts what it takes.
  */
 export function keptBy(
   { names }: SchedulerCache,

@@ -122,8 +122,8 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // If the framework reports more running tasks than the scheduler knows of, it sent this update before it learned that
-  // some tasks had finished. Record those tasks as finished again, because the update has overwritten that information.
+  // The framework may have sent this update before it learned that some tasks had finished, and so still count them as
+  // running. Apply the ends of those tasks again, on top of the update.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -239,9 +239,8 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
 }
 
 /**
- * Records that a task has finished. That may allow another task of the request to start, for example under a limit on
- * parallelism. The framework can request that task only after the next allocation run, so the freed resources are kept
- * for it until then.
+ * Records that a task has finished. If the job limits its parallelism, its next task may now start. The framework
+ * requests that task only after the next allocation run, so the freed resources are kept for the job until then.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
   const { isService, isLimited, endedOn, keptFor } = record.queued;
@@ -255,9 +254,9 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
 }
 
 /**
- * Returns a copy of the fields with `changes` applied, and with `running` reduced by `ended`. It is not known which
- * tasks have finished, so `surplus` is reduced in the same proportion as `running`. This runs for every task, so it
- * uses `Object.assign`: object spreads are slow in Node 20.
+ * Returns a copy of the fields after `ended` tasks have finished, with `changes` applied. The extra resources that the
+ * tasks held (`surplus`) are not tracked by task, so they shrink proportionally. This runs for every task, so it avoids
+ * object spreads, which are slow in Node 20.
  */
 function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);

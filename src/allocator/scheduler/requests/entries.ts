@@ -1,6 +1,6 @@
 /**
- * Keeps the cache's entries in step with the requests. Queued jobs and stated requests with a duration become the same
- * kind of entry, so the rest of the scheduler treats them alike.
+ * Keeps the scheduler's cache in sync with the requests. Requests come from queued jobs, and from frameworks that state
+ * a demand with a duration. Both become cache entries, so the rest of the scheduler treats them alike.
  */
 import { containsQuantities } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
@@ -68,7 +68,7 @@ function newEntry({ settings }: AllocatorState, client: Client, record: RequestR
   };
 }
 
-/** Adds or updates the entry of a request that waits, or for which resources are kept. */
+/** Adds or updates the cache entry of a request that has waiting tasks, or keeps the resources of finished tasks. */
 export function putEntry(state: AllocatorState, cache: SchedulerCache, client: Client, record: RequestRecord): Entry {
   const { serial, sinceMs } = record.identity!;
   const shape = shapeOf(cache, client, record);

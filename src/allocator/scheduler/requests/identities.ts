@@ -24,8 +24,8 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // If the previous request had no id and all its tasks were served, then an identical request asks for new tasks.
-      // Its waiting time starts now.
+      // A request without an id that repeats a fully served request is asking for new tasks. So its waiting time starts
+      // now.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

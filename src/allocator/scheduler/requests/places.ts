@@ -30,9 +30,10 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
 }
 
 /**
- * The request's places after a task has ended. `taskId` is null if the task needs no place. If the framework does not
- * identify places by task (`keptFor` is absent), every ended task adds a place, and the framework's next update
- * replaces the list.
+ * Returns the request's places (resources kept for restarts), with one added for a task that has just ended.
+ *
+ * If the framework tracks places by task id (`keptFor`), only tasks in `runningTasks` get a place, and a null `taskId`
+ * gets none. Otherwise every task gets a place, until the framework's next update replaces the list.
  */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,

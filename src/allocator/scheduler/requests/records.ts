@@ -1,6 +1,6 @@
 /**
- * The queue of a client (docs/run/queue.md): any number of requests, each added, changed and removed on its own. The
- * scheduler serves all of them, with or without a duration.
+ * The records of a client's job queue (docs/run/queue.md). Unlike a stated demand, which is replaced as a whole, a
+ * queue is changed one request at a time. The scheduler places all queued requests, even those without a duration.
  */
 import type { Client, RequestRecord, RequestIdentity } from '../../model.js';
 
@@ -9,8 +9,8 @@ export interface LayoutFields {
   /** The minimum amounts that the tasks take on each agent that they use. */
   readonly perAgent?: Readonly<Record<string, number>>;
   /**
-   * The names of the resources that the tasks use exclusively: they take all that an agent has, except what services
-   * use.
+   * The names of the resources that the tasks use exclusively. With `cpus`, they take all cpus of an agent that
+   * services do not use.
    */
   readonly whole?: readonly string[];
   /** The range for the number of agents that a gang spans. Without `minAgents`, each task gets its own agent. */
@@ -32,18 +32,16 @@ export interface QueueFields {
   readonly maxPerAgent: number | null;
   /** The agent of each running task. Tracked only for a service, or if `maxPerAgent` is set. */
   readonly runningOn: readonly string[];
-  /**
-   * Where resources are kept for restarting instances (places.ts). `keptOn[i]` is the id of an agent, and `keptFor[i]`
-   * is the id of the task that ended on that agent.
-   */
+  /** The ids of the agents on which resources are kept for a restart, one for each instance (places.ts). */
   readonly keptOn: readonly string[];
+  /** For each element of `keptOn`: the id of the task that ended on that agent. */
   readonly keptFor?: readonly string[];
   /**
    * The ids of the running tasks whose resources will be kept for a restart when they end. Used only if `keptFor` is
    * set.
    */
   readonly runningTasks?: readonly string[];
-  /** Among the requests of its user and tier, a lower value comes first; default: 0. */
+  /** Orders the requests of one user and tier, like Unix `nice`: a lower value is served first. The default is 0. */
   readonly nice?: number;
   /** Whether the tasks are protected from preemption when they start. */
   readonly isProtected?: boolean;
@@ -66,7 +64,7 @@ export interface QueueFields {
    * For example, a task that requests 2 cpus and takes a whole agent with 16 cpus adds 14 cpus.
    */
   readonly surplus?: Readonly<Record<string, number>>;
-  /** The required GPU model; absent: any. */
+  /** The GPU model that the tasks require; absent if any model will do. */
   readonly gpuModel?: string;
   /** The fixed port numbers that each task needs. */
   readonly ports?: readonly number[];
@@ -76,16 +74,21 @@ export interface QueuedRecord extends RequestRecord {
   readonly id: string;
   readonly client: Client;
   readonly identity: RequestIdentity;
-  /** The requested number of tasks. It equals `wanted` plus the sum of `offered`. */
+  /**
+   * The requested number of tasks: the tasks that still wait (`wanted`) plus the tasks that have an offer (`offered`).
+   */
   count: number;
   queued: QueueFields;
   /**
    * By agent id: the number of tasks that have an unanswered offer, or were launched after the request's last update.
    */
   readonly offered: Map<string, number>;
-  /** The number of running or offered tasks that are counted in `QueueUser.held`; 0 for a service. */
+  /** How many running or offered tasks currently count towards the user's share. Always 0 for a service. */
   charged: number;
-  /** The value of `queued.surplus` that is currently counted in `QueueUser.held`. */
+  /**
+   * The extra resources (`queued.surplus`) that currently count towards the user's share. They are remembered so that
+   * they can be subtracted when the request changes.
+   */
   chargedSurplus: ReadonlyMap<string, number> | null;
 }
 
@@ -117,13 +120,16 @@ export interface Queue {
 
 export class QueueTable {
   readonly byClient = new Map<Client, Queue>();
-  /** The requests of active clients that want tasks or have resources kept. Up to date only when `changed` is empty. */
+  /**
+   * The requests of active clients that have waiting tasks, or keep the resources of finished tasks. Requests in
+   * `changed` are added or removed only at the next cache update.
+   */
   readonly waiting = new Set<QueuedRecord>();
   /** Records that were added, changed or removed since the last run. */
   readonly changed = new Set<QueuedRecord>();
   /** The `waiting` requests for which resources are kept after a task has ended. */
   readonly keepers = new Set<QueuedRecord>();
-  /** What the running tasks of services use, by agent and name. */
+  /** The resources that running services use, by agent id and resource name. */
   readonly services = new Map<string, Map<string, number>>();
   /** For each fixed port, the number of requests that need it. */
   readonly fixedPorts = new Map<number, number>();

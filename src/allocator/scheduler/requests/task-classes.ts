@@ -73,7 +73,10 @@ function claimGroupFor(cache: SchedulerCache, entry: Entry, keys: ClassKeys): Cl
   return claimGroup;
 }
 
-/** Copies the fields one by one: objects made by a spread are slow to read in V8, and the inner loop reads these. */
+/**
+ * Creates an empty task class. The shape's fields are copied one by one, because the scheduler's inner loop reads them,
+ * and V8 reads objects made by a spread more slowly.
+ */
 function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass {
   return {
     client: shape.client,

@@ -13,8 +13,9 @@ import { isBefore } from '../order.js';
 import { shareOfStart } from '../pass/shares.js';
 import { FairQueue } from '../pass/fair-queue.js';
 
-/** Work limits of one estimation: agents examined, and requests attempted. Requests beyond them get no estimate. */
+/** The maximum number of agents that one estimation examines. Requests that it does not reach get no estimate. */
 const MOST_ROWS = 100_000;
+/** The maximum number of attempts to place a request in one estimation. */
 const MAX_ATTEMPTS = 1000;
 
 /** The maximum number of tasks of a job array that one attempt places. */
@@ -105,7 +106,7 @@ function maxAttempts({ rows }: SchedulerCache): number {
   return Math.min(MAX_ATTEMPTS, Math.ceil(MOST_ROWS / Math.max(1, rows.length)));
 }
 
-/** Whether the request is so far back in its user's queue that `bookInOrder` would hit its work limit first. */
+/** Whether the request is too far back in its user's queue to get an estimate within the work limit. */
 export function isOutOfReach(cache: SchedulerCache, entry: Entry): boolean {
   const { entries, claimGroup } = entry.taskClass!;
   const most = maxAttempts(cache);
@@ -134,7 +135,7 @@ export function bookInOrder(
   const lists = new Map<UserQueue, Entry[]>();
   const fairQueue = new FairQueue(state, cache, (cursor) => {
     const { queue, at } = cursor;
-    // Most users are never reached, so sort a user's requests only when the second one is needed.
+    // The work limit usually ends the simulation early. So sort a user's requests only when the second one is needed.
     if (at === 0) return queue.classes[0]!.entries[0]!;
     if (!lists.has(queue)) lists.set(queue, firstOfQueue(queue, most));
     return lists.get(queue)![at] ?? null;

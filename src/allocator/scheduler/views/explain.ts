@@ -41,25 +41,28 @@ export interface QueueExplanation {
   readonly lacksQuota: boolean;
   /** The other request that has claimed the unused part of the quota limit. */
   readonly quotaHeldFor: RequestName | null;
-  /** `lacksPorts`: no suitable agent has the request's fixed ports. `lacksModel`: none has enough GPUs of its model. */
+  /** No suitable agent has the request's fixed ports. */
   readonly lacksPorts: boolean;
+  /** No suitable agent has enough GPUs of the required model. */
   readonly lacksModel: boolean;
   /** The request is a gang, and `maxPerAgent` allows too few tasks on the suitable agents. */
   readonly lacksAgents: boolean;
-  /** Some agent already runs `maxPerAgent` tasks of the request. Estimates do not predict when it can take another. */
+  /**
+   * Some agent already runs the request's maximum number of tasks per agent. Estimates cannot predict when that agent
+   * can take another task.
+   */
   readonly isCapped: boolean;
   /** The request would fit in an idle cluster, but running services leave too little for it. */
   readonly isBlockedByServices: boolean;
-  /**
-   * Agents with enough free resources that the request skips: its tasks have failed there (`avoided`), it could not use
-   * their last offer (`unusable`), or it has reached `maxPerAgent` there (`atMaximum`).
-   */
+  /** Agents that have enough free resources, but are avoided because tasks have failed there. */
   readonly avoided: readonly string[];
+  /** Agents that have enough free resources, but whose last offer the job could not use. */
   readonly unusable: readonly string[];
+  /** Agents that have enough free resources, but already run `maxPerAgent` tasks of the request. */
   readonly atMaximum: readonly string[];
   /** Agents with enough free resources on which a task would run into a maintenance window. */
   readonly inMaintenance: readonly string[];
-  /** Agents with enough free resources for a task, but partly in use, while the request needs whole agents. */
+  /** For a request that needs whole agents: the agents that have enough free resources, but also run other tasks. */
   readonly partlyUsed: readonly string[];
   /** Agents with enough free resources on which one of the request's fixed ports is taken. */
   readonly takenPorts: readonly string[];
@@ -67,11 +70,11 @@ export interface QueueExplanation {
   readonly otherGpus: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
-  /** Whether a claim in `heldForOthers` would lend its resources if the request had a short duration. */
+  /** Whether the request could borrow resources that are claimed for another request, if it had a short duration. */
   readonly couldBorrow: boolean;
   /**
-   * The claimed agents on which tasks without a time limit must finish first. These are agents of the request's own
-   * claim. If the request has claimed no agents, they are agents of the claim that `couldBorrow` refers to.
+   * The agents on which tasks without a time limit block the request's claim. If the request has claimed no agents,
+   * this describes the claim from which it could borrow instead.
    */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */

@@ -16,7 +16,7 @@ export interface LayoutCapacity {
   readonly agents: number;
   /** How many tasks fit in total on the largest suitable agents, using at most `maxAgents` agents. */
   readonly capacity: number;
-  /** A lower bound of what all tasks take together; null if they do not fit. */
+  /** A lower bound for the total resources of all tasks; null if the tasks do not fit. */
   readonly least: Quantities | null;
 }
 

@@ -11,19 +11,19 @@ import { withMargin } from '../pass/offers.js';
 import { estimatesOf, isOutOfReach } from './estimates.js';
 
 export interface PlannedStartView {
-  /** When the first tasks start at the latest, on the allocator's clock. */
+  /** The latest time at which the request's first tasks are expected to start, on the allocator's clock. */
   readonly startMs: number;
   /** True if later requests cannot delay the start; false if it is an estimate. */
   readonly isPromised: boolean;
 }
 
-/** Whether a request with a duration waits. */
+/** Whether any waiting request has a duration. */
 export function isPlanning({ scheduler }: AllocatorState): boolean {
   for (const { durationMs } of scheduler.cache?.classes.values() ?? []) if (durationMs < Infinity) return true;
   return false;
 }
 
-/** The entry of a request that waited in the last pass, and still does. */
+/** The cache entry of a waiting request. Null if the request no longer waits, or is not in the cache yet. */
 export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | undefined): Entry | null {
   const entry =
     record?.identity && record.wanted > 0 ? scheduler.cache?.entries.get(record.identity.serial) : undefined;

@@ -19,16 +19,15 @@ import { entryOf, startOf, startsBefore } from './view.js';
 export interface PlanExplanation {
   /** The position of the request in the demand. */
   readonly index: number;
-  /** The planned start; null if the ends of the running tasks are unknown or too late. */
+  /** The planned start; null if no start time can be predicted. */
   readonly start: ExplainedStart | null;
   /** The number of requests of the same user and tier that come first. */
   readonly behind: number;
-  /**
-   * What-ifs that give an earlier start: `count` more agents of the size `total`, a shorter duration, a higher
-   * priority.
-   */
+  /** The earlier start that `count` more agents of the size `total` would allow; null if none was found. */
   readonly withAgents: { readonly count: number; readonly total: Resources; readonly startMs: number } | null;
+  /** The earlier start that a shorter duration would allow; null if none was found. */
   readonly withDuration: { readonly durationMs: number; readonly startMs: number } | null;
+  /** The earlier start that a higher priority would allow; null if none was found. */
   readonly withPriority: { readonly priority: number; readonly startMs: number } | null;
 }
 
@@ -150,7 +149,7 @@ function gapsFor(cache: SchedulerCache, taskClass: TaskClass, nowMs: number): nu
   return [...gaps].sort((a, b) => b - a).slice(0, GAPS);
 }
 
-/** Rounds down to whole seconds, or to whole minutes from two minutes on. */
+/** Rounds a duration down to whole minutes, or to whole seconds if it is shorter than two minutes. */
 function roundDown(ms: number): number {
   const unit = ms >= 120_000 ? 60_000 : 1000;
   return Math.floor(ms / unit) * unit;
@@ -202,7 +201,7 @@ function startWithAgents({ state, cache, entry, taskClass }: Trial, model: Row, 
   );
 }
 
-/** The template for hypothetical agents: the suitable agent that holds the most tasks. */
+/** Chooses the agent to copy when simulating a larger cluster: the suitable agent on which the most tasks would fit. */
 function modelFor(cache: SchedulerCache, taskClass: TaskClass): Row | undefined {
   // More agents cannot help a request that is pinned to one agent id.
   if (taskClass.sample.agentId !== undefined) return undefined;
@@ -219,7 +218,10 @@ function modelFor(cache: SchedulerCache, taskClass: TaskClass): Row | undefined 
   return best;
 }
 
-/** How many requests of the same user and tier come first, and the highest priority that waits in the role. */
+/**
+ * Counts the requests of the same user and tier that are ahead of this request (`behind`). Also finds the highest
+ * priority of any waiting request in the role (`highest`).
+ */
 function standingOf(cache: SchedulerCache, entry: Entry): { behind: number; highest: number } {
   let behind = 0;
   for (const { entries } of entry.taskClass!.claimGroup.queue.classes)
