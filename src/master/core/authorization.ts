@@ -31,8 +31,8 @@ interface AclTexts {
 const texts = new WeakMap<Acls, AclTexts>();
 
 /**
- * Serializes ACLs for agents, with teams expanded to plain lists. Agents before 0.2.0 reject ACL types that they do not
- * know, so `acls` has only the old types, and `fullAcls` has all.
+ * Serializes the ACLs for agents, replacing each team by its members. The result has up to two versions: `fullAcls` is
+ * complete, and `acls` omits the newer ACL types, which agents before 0.2.0 would reject.
  */
 function textsOf(written: Acls): AclTexts {
   const acls = asLists(written);
@@ -66,7 +66,10 @@ export interface Permission {
   readonly object?: string;
   /** The resource shown in error texts. */
   readonly resource?: Resource;
-  /** The roles of the volume, reservation or framework that the action affects. Set if `object` names its owner. */
+  /**
+   * For an action on a volume, reservation or framework: the roles to which it belongs. Members of a team with these
+   * roles may perform the action, even if they are not the owner.
+   */
   readonly roles?: readonly string[];
 }
 
@@ -92,9 +95,9 @@ export function isPermitted(state: MasterState, principal: string | null, needed
 const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
 
 /**
- * Whether tasks should run under the principal's task account instead of `login`, the submitter's local user name. True
- * if the ACL `run_tasks` does not permit `login`, but the task account is permitted. If the ACL permits root, the
- * result is always false: replacing the login could then run tasks as root without an explicit request.
+ * Whether to run a submitter's tasks under the principal's dedicated task account, because the ACL `run_tasks` forbids
+ * the submitter's own user name (`login`) but permits that account. Always false if the ACL permits root, since the
+ * tasks could then end up running as root without anyone asking for it.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;
@@ -109,9 +112,9 @@ export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: Frame
 }
 
 /**
- * The user for tasks whose framework runs as root and whose command names no user: the first of the agent's default
- * users that the ACLs permit. With a container image, root is tried first, since the image sets its own user. Undefined
- * if the agent has no default users, or none is permitted.
+ * Chooses the Unix user for a task that names none, if its framework's user is root or empty. The result is the first
+ * of the agent's default users that the ACLs permit, or undefined if there is none. For a container image, root is
+ * tried first, since the image sets its own user.
  */
 export function defaultUserOf(
   { authorizer }: MasterState,
@@ -131,7 +134,7 @@ function hintFor({ info: { user } }: Framework, { defaultUsers }: Agent, refused
   return `; permit ${users} in run_tasks, or name a permitted user (mete run --user)`;
 }
 
-/** The container of a task or of its own executor. */
+/** The container in which a task runs: its executor's container if it has a custom executor, and otherwise its own. */
 export function containerOf({ container, executor }: TaskInfo): ContainerInfo | undefined {
   return executor === undefined ? container : executor.container;
 }
@@ -203,14 +206,14 @@ function launchText(framework: Framework, { taskId }: TaskInfo, user: string): s
   return `launch task ${taskId} of framework ${framework.id} under user '${user}'`;
 }
 
-/** Whether a connection is that of a job controller of this master. */
+/** Whether the connection comes from one of this master's built-in job controllers. */
 export function isOfJobs(link: LinkRecord | undefined): boolean {
   return link?.remote === JOBS_REMOTE;
 }
 
 /**
- * Why a framework is not authorized to register with its roles. A job controller needs no role: it must still watch and
- * stop the tasks of a principal that has lost its permissions.
+ * Why a framework is not authorized to register with its roles; null if it is. A job controller may always register
+ * without roles, so that it can still watch and stop the tasks of a principal that has lost its permissions.
  */
 export function registrationRefusal(
   { authorizer }: MasterState,
@@ -349,8 +352,8 @@ function reservationUpdatePermissions(resources: readonly Resource[], source: re
 }
 
 /**
- * The permissions to unreserve resources. The object of each is the principal that made the reservation. All
- * reservations without a principal share one permission, which has no object.
+ * The permissions needed to unreserve resources. ACLs grant them by the principal that made each reservation. For
+ * reservations that were made without a principal, a single general permission is checked.
  */
 function unreservePermissions(
   resources: readonly Resource[],

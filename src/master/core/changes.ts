@@ -18,8 +18,8 @@ export function taskAdded({ changes }: MasterState, task: Task): void {
 }
 
 /**
- * Records a TASK_UPDATED event, unless the status repeats the previous state and is not the result of a check. Call it
- * before the status is added to `task.statuses`.
+ * Records a TASK_UPDATED event if the status changes the task's state, or reports the result of a check. Call it before
+ * the status is added to `task.statuses`.
  */
 export function taskUpdated({ changes }: MasterState, task: Task, status: TaskStatus): void {
   if (changes === null) return;

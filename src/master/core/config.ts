@@ -14,9 +14,9 @@ export interface MasterConfig {
   readonly masterInfo: MasterInfo;
   readonly allocator: AllocatorOptions;
   readonly startMs: number;
-  /** Whether the core waits for `RegistryRecovered`; otherwise it starts with an empty registry. */
+  /** Whether the master waits for the stored registry to be loaded. Otherwise it starts at once, with an empty one. */
   readonly awaitsRegistry?: boolean;
-  /** Timeout after which unanswered offers are rescinded; absent: none. */
+  /** The time after which unanswered offers are rescinded. By default, offers do not expire. */
   readonly offerTimeoutMs?: number;
   /**
    * If set, the end of a task or executor triggers an allocation run, at most once in this interval. If absent, the
@@ -28,14 +28,14 @@ export interface MasterConfig {
    * false, offers are sent as in Mesos.
    */
   readonly adaptiveOffers?: boolean;
-  /** Whether offers may become optimistic. Default: true. False serves to replay a journal from before 0.5.0. */
+  /** Whether offers may become optimistic. Default: true. Set it to false to replay a journal from before 0.5.0. */
   readonly optimisticOffers?: boolean;
   /**
-   * The rate limit, per second, for offers that no framework has asked for. There is no limit with 0, or without
-   * `allocator.firstOffers`. Absent: the limit grows with the number of frameworks (flow/budget.ts).
+   * The maximum number of unsolicited offers per second, for all frameworks together. By default it grows with the
+   * number of frameworks (flow/budget.ts). The limit is off if this is 0, or if `allocator.firstOffers` is unlimited.
    */
   readonly offerBudget?: number;
-  /** Absent: no task is preempted. */
+  /** The settings of preemption. If they are absent, no task is preempted. */
   readonly preemption?: PreemptionSettings;
   readonly agentPingTimeoutMs?: number;
   /** Number of consecutive missed pings after which an agent is unreachable. */
@@ -43,8 +43,8 @@ export interface MasterConfig {
   /** Timeout for a disconnected agent to reregister; after it the agent is unreachable. */
   readonly agentReregisterTimeoutMs?: number;
   /**
-   * How long service discovery keeps listing the instances on unreachable agents during an outage. Absent: twice the
-   * total ping timeout.
+   * How long service discovery keeps listing the instances on unreachable agents during an outage. The default is twice
+   * the total ping timeout.
    */
   readonly outageListingTimeoutMs?: number | 'unlimited';
   /**
@@ -52,20 +52,20 @@ export interface MasterConfig {
    * the timeout, the master exits instead of marking them unreachable.
    */
   readonly recoveryAgentRemovalLimit?: number;
-  /** Rate limit for marking agents unreachable, spaced evenly; absent: no limit. */
+  /** The rate limit for marking agents unreachable. By default there is no limit. */
   readonly agentRemovalRate?: RemovalRate;
-  /**
-   * Interval, maximum age and maximum number for the garbage collection of unreachable and gone agents in the registry.
-   */
+  /** How often unreachable and gone agents are garbage-collected from the registry. */
   readonly registryGcIntervalMs?: number;
+  /** Agents that have been unreachable or gone for longer than this are garbage-collected. */
   readonly registryMaxAgentAgeMs?: number;
+  /** If more agents than this are unreachable, the oldest are garbage-collected. The same applies to gone agents. */
   readonly registryMaxAgentCount?: number;
-  /** Agents with this many executors get no offers; absent: no limit. */
+  /** Agents with this many executors get no offers. By default there is no limit. */
   readonly maxExecutorsPerAgent?: number;
   readonly maxCompletedFrameworks?: number;
   readonly maxCompletedTasksPerFramework?: number;
   readonly maxUnreachableTasksPerFramework?: number;
-  /** The most completed tasks that a new master collects from all agents together; absent: none. */
+  /** The maximum total of completed tasks that a new leader collects from its agents. If absent, it collects none. */
   readonly maxReportedTasks?: number;
   readonly heartbeatIntervalMs?: number;
   /** Rejects agents without a fault domain. */
@@ -74,9 +74,9 @@ export interface MasterConfig {
   readonly strictMesosApi?: boolean;
   /** Whether frameworks may run as root. */
   readonly rootSubmissions?: boolean;
-  /** Whitelist of the roles that frameworks may use; absent: all. */
+  /** The roles that frameworks may use. By default, all roles are allowed. */
   readonly roles?: readonly string[];
-  /** ACLs for authorization; absent: everything is allowed. */
+  /** The ACLs for authorization. Without them, everything is allowed. */
   readonly acls?: Acls;
   /** Whether native connections of frameworks and agents must be authenticated. */
   readonly authenticateFrameworks?: boolean;

@@ -5,7 +5,7 @@ import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { OperatorCall } from './events.js';
 
-/** The name of the metric that counts agent removals with this reason; null: none. */
+/** The name of the metric that counts agent removals with this reason; null if no metric counts them. */
 export type RemovalReason = 'slave_removals/reason_registered' | 'slave_removals/reason_unregistered' | null;
 
 /**

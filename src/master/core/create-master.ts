@@ -18,7 +18,10 @@ import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
-/** With `adaptiveOffers`, the master limits the number of offers in a message, so the allocator need not. */
+/**
+ * The options for the allocator. With `adaptiveOffers`, the allocator's own limit on a framework's first offers is
+ * turned off, because the master paces the offers itself.
+ */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;
   return { ...allocator, maxHashedAgents: allocatorSettingsOf(allocator).maxHashedAgents, firstOffers: Infinity };

@@ -6,9 +6,12 @@ import type { LinkId } from '../../base/core.js';
 
 /** The state for notifying lease holders that other frameworks wait (frameworks/contention.ts). */
 interface Contention<Framework> {
-  /** The frameworks that hold leases, with what was last sent to them. */
+  /**
+   * The frameworks that hold leases. For each, the value records whether it was last told that others are waiting, and
+   * on which connection.
+   */
   readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
-  /** The frameworks that may have unmet demand; the next check finds out. */
+  /** The frameworks that may be waiting for resources. A check removes each framework that it finds satisfied. */
   readonly asking: Set<Framework>;
   dueMs: number;
 }

@@ -1,4 +1,6 @@
-/** Passes each ended task once to the history on disk (docs/run/history.md). Does nothing if there is no history. */
+/**
+ * Queues an ended task for the history on disk (docs/run/history.md), at most once. Does nothing if the history is off.
+ */
 import type { Agent, MasterState, Task } from './state.js';
 
 export function recordEnd({ endedTasks }: MasterState, task: Task, agent: Agent): void {

@@ -55,7 +55,7 @@ export type OperatorCall =
       readonly guarantee: readonly Resource[];
       readonly force?: boolean;
     } & ByPrincipal)
-  /** `path` is the path of the HTTP request, if the role was taken from it. */
+  /** Removes a role's quota. If the role was taken from a URL, `path` is that URL's path, for error messages. */
   | { readonly type: 'REMOVE_QUOTA'; readonly role: string; readonly path?: string }
   | ({
       readonly type: 'RESERVE_RESOURCES';
@@ -90,7 +90,10 @@ export type OperatorCall =
   /** As in Mesos, this call is rejected while the agent is draining, unless `cancelsDrain` is set. */
   | { readonly type: 'REACTIVATE_AGENT'; readonly agentId: AgentId; readonly cancelsDrain?: boolean }
   | { readonly type: 'MARK_AGENT_GONE'; readonly agentId: AgentId }
-  /** `keep`: the machine that gets the id, as hostname or IP address, with or without port. Not part of Mesos. */
+  /**
+   * Resolves a conflict between machines that want the same agent id. `keep` names the machine that gets the id, by
+   * hostname or IP address, with an optional port. This call is not part of Mesos.
+   */
   | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string; readonly force?: boolean }
   /** Turns the publishing of operator events on or off. It is on while the operator API has subscribers. */
   | { readonly type: 'WATCH'; readonly watching: boolean }
@@ -98,9 +101,9 @@ export type OperatorCall =
   | { readonly type: 'UPDATE_FRAMEWORK'; readonly frameworkId: FrameworkId; readonly update: FrameworkUpdate }
   /** Reloaded ACLs, and ids of revoked certificates. */
   | { readonly type: 'UPDATE_ACCESS'; readonly acls?: Acls; readonly revoked?: readonly string[] }
-  /** Whitelist of hostnames whose agents get offers; null: all. */
+  /** Restricts offers to the agents with these hostnames. Null lifts the restriction. */
   | { readonly type: 'UPDATE_WHITELIST'; readonly hostnames: readonly string[] | null }
-  /** Unavailability of an agent; null: none. */
+  /** Sets the maintenance window of an agent. Null removes it. */
   | {
       readonly type: 'UPDATE_UNAVAILABILITY';
       readonly agentId: AgentId;
@@ -147,7 +150,7 @@ export type MasterEvent =
       readonly link: LinkId;
       readonly frameworkId: FrameworkId;
       readonly taskIds: readonly TaskId[];
-      /** The executor that the tasks would have started; null: none. */
+      /** The new executor that this launch would have started; null if it would have started none. */
       readonly executorId: ExecutorId | null;
       readonly bytes: number;
       /** Why the agent cannot receive the tasks, with the field; absent in journals of older versions. */

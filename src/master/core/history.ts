@@ -3,7 +3,8 @@ export class History<T extends { readonly id: string }> {
   private readonly items: T[] = [];
   private next = 0;
   /**
-   * An index that speeds up bursts of `remove`. It may contain evicted ids, and is dropped when it has grown too large.
+   * The ids of the items, so that `remove` can skip absent ids without a search. The set is built on demand. It also
+   * keeps evicted ids, so it is discarded when it has grown too large.
    */
   private ids: Set<string> | null = null;
 

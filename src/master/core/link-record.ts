@@ -12,12 +12,15 @@ export interface RecordOfLink<Owner> {
   /** True after authentication, or if authentication is not required. */
   isAuthenticated: boolean;
   /**
-   * Whether the peer has protocol version 1 or 2. The master then avoids newer messages, and does not bind the agent's
-   * id to its principal: an equally old master may still be running, and could not read the binding.
+   * Whether the peer has protocol version 1 or 2. The master then avoids newer messages. It also does not store such an
+   * agent's principal in the registry, because an equally old master may still be running and could not read it.
    */
   isOlder: boolean;
-  /** Up to protocol version 4, an agent ignores the FrameworkInfo of a launch if it knows the framework. */
+  /**
+   * Whether the peer has protocol version 4 or lower. Such an agent ignores the FrameworkInfo in a launch if it already
+   * knows the framework, so updates must be sent to it separately.
+   */
   keepsFrameworkInfo: boolean;
-  /** What the peer's certificate lets it act as: master, agent or user. Absent: no restriction. */
+  /** What the peer's certificate lets it act as: master, agent or user. If absent, it may act as any. */
   purposes?: readonly Purpose[] | undefined;
 }

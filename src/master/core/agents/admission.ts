@@ -51,17 +51,17 @@ export function refuseAgent(link: LinkRecord, reason: string, effects: MasterEff
 }
 
 /**
- * Why the allocator cannot manage an agent with these resources. `agentRefusal` has already checked this once, but
- * other agents may have registered during the write to the registry.
+ * Why the allocator cannot manage an agent with these resources; null if it can. This check is repeated after the write
+ * to the registry, because other agents may have registered in the meantime.
  */
 export function totalRefusal({ batches }: MasterState, id: AgentId, total: Resources): string | null {
   return refusalOf(() => batches.checkAgent(id, { total }));
 }
 
 /**
- * Creates the record of an agent; returns null in two cases. An agent whose resources no longer cover its stored
- * reservations and volumes is shut down. An agent that the allocator cannot manage is only refused: its tasks keep
- * running, and it retries.
+ * Creates the record of an agent, or returns null if the agent cannot be admitted. If its resources no longer cover its
+ * stored reservations and volumes, the agent is shut down. If the allocator cannot manage it, only its connection is
+ * closed: its tasks keep running, and it retries.
  */
 export function createAgent(
   state: MasterState,

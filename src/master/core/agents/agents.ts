@@ -35,7 +35,7 @@ export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_A
 /** An agent that reports no capabilities has those of Mesos 1.0. */
 const NO_CAPABILITIES: readonly string[] = [];
 
-/** The IP address of a remote address: `10.0.0.5:41022`, `[::1]:41022`. */
+/** Strips the port from a remote address, such as `10.0.0.5:41022` or `[::1]:41022`. */
 function ipOf(remote: string): string {
   const colon = remote.lastIndexOf(':');
   const host = colon < 0 ? remote : remote.slice(0, colon);
@@ -66,7 +66,7 @@ export function totalWith(plain: Resources, checkpointed: Resources): Resources 
 
 /**
  * The total resources of a registering agent. Failed devices are left out, unless the agent's reservations need them.
- * Throws like `totalWith`.
+ * Throws MeteError if the agent's resources do not cover its reservations and volumes.
  */
 export function registeredTotal({ agentInfo, workingResources }: Registration, checkpointed: Resources): Resources {
   const working = workingResources === undefined ? null : resourcesFromMessages(workingResources);
@@ -207,8 +207,8 @@ export function reregisterTimer(agent: Agent): string {
 }
 
 /**
- * Forgets the agent's connection. Also disconnects the claimants that were waiting to learn whether the agent is alive,
- * so that they register again at once instead of after a backoff.
+ * Forgets the agent's connection. Other machines that asked for the same agent id may be waiting to learn whether this
+ * agent is alive. They are disconnected too, which makes them register again without a backoff.
  */
 export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.link = null;
@@ -289,7 +289,7 @@ function frameworksOn(agent: Agent): Set<Framework> {
 function removeFrameworkFrom(state: MasterState, agent: Agent, framework: Framework, effects: MasterEffect[]): void {
   const message = `Agent ${agent.info.hostname} disconnected`;
   for (const task of [...agent.tasks]) {
-    // Terminated tasks hold no resources, and their terminal status must still be acknowledged.
+    // Keep tasks that have already terminated: they hold no resources, and their final status awaits acknowledgement.
     if (task.framework !== framework || isTerminal(task.state)) continue;
     const { id: taskId, executorId } = task;
     const reason = 'REASON_AGENT_DISCONNECTED';

@@ -21,17 +21,17 @@ import { validateCompletedTasks } from '../validation/agents.js';
 import { volumesOn } from './record.js';
 import { placementOf, takeOverPast } from './reported-tasks.js';
 
-/** While some agents have yet to reregister, the requests begin this long after the latest reregistration. */
+/** While agents are still reregistering, the master asks for completed tasks only after a pause of this length. */
 const PAUSE_MS = 1000;
 
-/** The pace of the requests: the time between two batches, and the number of tasks requested in each. */
+/** The time between two batches of requests for completed tasks. */
 const STEP_MS = 50;
+/** The maximum number of completed tasks that one batch requests from all its agents together. */
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
 /**
- * The first agents that reregister, up to this number, are asked for their completed tasks at once. If they report
- * tasks of jobs that the registry does not know, the registry was restored from an old backup. A few reports are
- * usually enough to detect that.
+ * This many agents are asked for their completed tasks as soon as they reregister. A few reports are usually enough to
+ * detect that the registry was restored from an old backup: they then name jobs that the registry does not know.
  */
 const FIRST_AGENTS = 20;
 
@@ -41,8 +41,9 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
 }
 
 /**
- * Whether the agent's completed tasks are needed at once. The job controller uses them to detect a rolled-back
- * registry. An agent with volumes is always urgent: no other agent knows which task has last used those volumes.
+ * Whether to ask the agent for its completed tasks at once, so that the job controller can detect a registry that was
+ * restored from a backup. This applies to the first few agents. It also applies to every agent with volumes, since only
+ * that agent knows which task has last used them.
  */
 function isUrgent(state: MasterState, id: AgentId): boolean {
   const { agents, frameworks } = state;

@@ -77,7 +77,10 @@ function runsJobs({ tasks }: Agent): boolean {
   return [...tasks].some(({ framework, state }) => framework.info.runsJobs === true && state === 'TASK_RUNNING');
 }
 
-/** Sends DRAIN to an agent, even if it is already drained: the previous message may have been lost. */
+/**
+ * Starts or resumes the drain of an agent, if an operator has requested one. The DRAIN message is repeated even for an
+ * agent that is already drained, because the previous message may have been lost.
+ */
 export function continueDrain(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   const draining = state.draining.get(agent.id);
   if (draining === undefined) return;
@@ -188,7 +191,7 @@ export function goneStored(
   effects: MasterEffect[],
 ): void {
   if (!endTransition(state, id, 'MARKING_GONE', ok, effects)) {
-    // The entry of an unreachable agent may have expired meanwhile.
+    // The registry rejected the change. It may have garbage-collected the unreachable agent in the meantime.
     const body = `Agent '${id}' is no longer in the registry`;
     if (request !== null) effects.push({ type: 'AnswerOperator', request, status: 404, body });
     return;

@@ -27,9 +27,9 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 }
 
 /**
- * Whether a work directory's history of identity tokens includes the token that the master knows. The history keeps
- * only recent tokens. If the master's token is older than all of them, as after the registry was restored from a
- * backup, that also counts as a match.
+ * Whether a work directory descends from the directory that last registered this agent id. It does if its history of
+ * identity tokens contains the master's token. The history is bounded, so a token that is older than all its entries
+ * also matches. That happens when the registry was restored from a backup.
  */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
@@ -57,7 +57,8 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   if (isAtLastAddress(state, id, link, call)) return true;
   if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
 
-  // A copy that was made before a volume was created can still have the newest token, so also compare the volumes.
+  // Matching identity tokens are not enough: a clone of the work directory has the same tokens, but lacks any volume
+  // that was created after the cloning. So also compare the volumes.
   const own = volumeIdsOf(call);
   return volumesOn(state, id).every((volume) => own.has(volume.id));
 }
@@ -84,7 +85,8 @@ export function formerIdOf(state: MasterState, link: LinkRecord, call: Registrat
 function isDispensable(call: Registration): boolean {
   if (call.type === 'REGISTER_AGENT') return false;
 
-  // An agent before 0.4.0 cannot mark itself as a copy, so it must give up the id. Its volumes stay on its disk.
+  // Volumes normally make a machine wait for an operator's decision. Agents before 0.4.0 (which send no `lineage`) do
+  // not support that, so their volumes are ignored here. The data stays on their disks.
   const hasData = call.lineage !== undefined && volumeIdsOf(call).size > 0;
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
@@ -184,8 +186,9 @@ function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: Ma
 }
 
 /**
- * Handles a machine that was cloned from an agent whose id is gone or belongs to another principal. If the machine has
- * a new hostname and no volumes or running tasks, it joins as a new agent. Returns whether it does.
+ * Call this if a machine asks for an agent id that is marked gone or belongs to another principal. A machine with a new
+ * hostname and without volumes or running tasks is taken to be a clone, and is told to join as a new agent. Returns
+ * whether that happened.
  */
 export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {
   const isNewMachine = call.type === 'REREGISTER_AGENT' && call.isRenamed === true && isDispensable(call);

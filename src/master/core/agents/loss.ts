@@ -126,9 +126,10 @@ export interface Loss {
 }
 
 /**
- * Removes a task because its agent is lost, and notifies the framework. A task that has already ended is reported with
- * its own terminal state instead of `lost`. The exception is an unreachable agent whose terminal status has not been
- * forwarded yet: that agent may return, and must then deliver the task's statuses in order.
+ * Removes a task because its agent is lost, and reports the state `lost` to the framework.
+ *
+ * A task that has already ended is reported with its real terminal state. But if its agent is only unreachable and has
+ * yet to deliver that state, the task counts as lost for now. The agent may return, and deliver the statuses in order.
  */
 export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;

@@ -17,7 +17,9 @@ const RELEASED_SHARE = 0.1;
 /** Agents may need this long to reconnect, however short the ping timeout is. */
 const MIN_RETURN_MS = 20_000;
 
-/** `held`: the agent's service instances are not replaced yet. `released`: their replacements may start. */
+/**
+ * Whether a silent agent's service instances may be replaced on other agents: not yet (`held`), or now (`released`).
+ */
 export type OutageStage = 'held' | 'released';
 
 /** The time that agents get to find a new leader, or to notice that the network has healed. */
@@ -48,7 +50,7 @@ export class OutageWatch {
   isOverdue = false;
   /** When each agent of the outage became unreachable, or was found not to have reregistered after a failover. */
   private readonly lostMs = new Map<AgentId, number>();
-  /** The last time that an agent in `expired` returned, which suggests that the network is healing. */
+  /** When a long-unreachable agent (see `expired`) last reconnected, which suggests that the network is healing. */
   private healedMs = -Infinity;
   private hasBegun = false;
   private lastMajorityMs = 0;
@@ -57,8 +59,8 @@ export class OutageWatch {
   constructor(private readonly master: MasterState) {}
 
   /**
-   * Updates the outage. The caller passes the time, because `master.nowMs` advances only with events. REQUIRES: the
-   * master has loaded its registry.
+   * Detects the start or end of an outage, and updates its agents. The caller passes the current time, because
+   * `master.nowMs` stands still while the master is idle. REQUIRES: the master has loaded its registry.
    */
   update(nowMs: number): void {
     const { agents, recoveredAgents, unreachableAgents, removals, draining, electedMs } = this.master;
@@ -138,8 +140,9 @@ export class OutageWatch {
   }
 
   /**
-   * Updates `expired`. When a long partition heals, expiry is suspended while the agents reconnect. Otherwise service
-   * discovery would list only the first agent that returns, and send it all traffic.
+   * Marks the agents that have been unreachable for too long, so that service discovery stops listing their instances.
+   * The marks are lifted while agents reconnect after a long partition. Otherwise the first agent to return would be
+   * the only one listed, and get all traffic.
    */
   private expire(nowMs: number): void {
     const { agents, unreachableAgents, settings } = this.master;

@@ -1,7 +1,9 @@
 /**
- * Binds each agent id to the principal that registered it, so that one machine's key cannot take over another's agent.
- * The bindings are stored in the registry. An agent of an older version is bound only after its upgrade: masters are
- * upgraded first, so by then no master is left that could not read the binding.
+ * Binds each agent id to the principal that registered it, so that one machine's credentials cannot be used to
+ * impersonate another agent. The bindings are stored in the registry.
+ *
+ * Old masters cannot read bindings, so none is stored for an agent of an old version. Masters are upgraded before
+ * agents, so an upgraded agent implies that no old master is left.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { LinkRecord, MasterState } from '../state.js';

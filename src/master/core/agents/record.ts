@@ -42,8 +42,8 @@ function tokenOf({ serial, tokens, minutes = 0 }: Lineage): AgentIdentity['token
 }
 
 /**
- * Records an agent's volumes and, if `lineage` is given, its new identity token. Nothing waits for the write to the
- * registry: if the write is lost, the registry's older token is still in the agent's history, and so still matches.
+ * Records an agent's volumes and, if `lineage` is given, its newest identity token. The master does not wait for the
+ * write to the registry. Losing that write is harmless, because the agent also keeps its older tokens.
  */
 export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
   const before = state.identities.get(agent.id);

@@ -26,12 +26,12 @@ import { formerIdOf, checkIdentity } from './identity.js';
 import { noteIdentity } from './record.js';
 import { readmit } from './reregistration.js';
 
-/** The agent of this connection, or the one that registered from the same address. */
+/** Finds the agent that is already registered on this connection, or from the same address; null if there is none. */
 function findRegisteredAgent(state: MasterState, link: LinkRecord, call: Registration): Agent | null {
   if (link.owner?.type === 'agent') return link.owner.agent;
   const address = addressOf(call.agentInfo);
   const known = address === null ? undefined : state.agentsByAddress.get(address);
-  // Cloned machines may share a hostname; their IP addresses differ.
+  // Also compare the IP address, because cloned machines may share a hostname.
   return known === undefined || (known.ip !== '' && known.ip !== ipOfAgent(call, link)) ? null : known;
 }
 

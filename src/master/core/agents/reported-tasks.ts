@@ -111,8 +111,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 }
 
 /**
- * Sends the status of a rediscovered task to its framework. For an ended task of a job it sends nothing: the job
- * controller stores the first terminal status, and only the agent's own status says why the task ended.
+ * Tells a framework the status of a task that has reappeared with its agent. Ended tasks of jobs are skipped. The job
+ * controller keeps only the first terminal status, which should be the agent's, since that says why the task ended.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
@@ -120,16 +120,16 @@ export function sendReregisteredStatus(state: MasterState, task: Task, message: 
   const { id: taskId, framework, agentId, executorId, statuses } = task;
   const reason = 'REASON_AGENT_REREGISTERED';
   const placement = { agentId, executorId, latest: statuses.at(-1) };
-  // Send the last forwarded state, not the latest: the agent has yet to deliver the statuses in between.
+  // Repeat the state that the framework last received. The task may have a newer state, but sending that would overtake
+  // the status updates that the agent has yet to deliver.
   const detail = { taskId, state: forwardedState(task), reason, message, ...placement } as const;
   toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
 }
 
 /**
- * Restores unreachable tasks that the agent does not report: it never received them, dropped them, or lost its work
- * directory. Only the agent knows which, and it may still have a status update to deliver, so the master requests a
- * reconciliation. (In Mesos the framework has to reconcile.) Frameworks without PARTITION_AWARE have already received
- * TASK_LOST.
+ * Moves unreachable tasks back to an agent that has returned without reporting them, so that the master can ask the
+ * agent to reconcile them. Only the agent knows what became of them, and it may still have a status update to deliver.
+ * (In Mesos the framework has to reconcile.) Tasks that were already reported as TASK_LOST are not restored.
  */
 export function restoreUnreachableTasks(state: MasterState, agent: Agent): void {
   for (const task of takeUnreachableTasks(state, agent.id)) {
@@ -173,9 +173,9 @@ function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[])
 }
 
 /**
- * Returns a predicate for whether the agent sends a task's TASK_STARTING and TASK_RUNNING only once. That is the
- * case if the framework has opted out of acknowledging them. Both the master's and the agent's copy of the
- * FrameworkInfo are checked, because the framework may have changed the setting while the agent was disconnected.
+ * Returns a predicate for tasks whose TASK_STARTING and TASK_RUNNING updates are never retried, because their framework
+ * has opted out of acknowledging them. The framework may have changed that option while the agent was disconnected, so
+ * both the master's and the agent's FrameworkInfo are checked.
  */
 export function startSentOnce(call: Call): (task: Task) => boolean {
   const ids = new Set(call.frameworks?.filter(hasUnacknowledgedStarts).map(({ id }) => id));
@@ -183,7 +183,8 @@ export function startSentOnce(call: Call): (task: Task) => boolean {
 }
 
 /**
- * Forwards the TASK_STARTING and TASK_RUNNING updates that were lost with the connection, and that are never resent.
+ * Recreates TASK_STARTING and TASK_RUNNING updates that were lost while the agent was disconnected. This is needed for
+ * frameworks that do not acknowledge these updates, since the agent does not retry them.
  */
 export function forwardLostStarts(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): void {
   const isSentOnce = startSentOnce(call);
@@ -240,7 +241,7 @@ export function adoptUnknownTasks(state: MasterState, agent: Agent, call: Call, 
   for (const task of running) sendReregisteredStatus(state, task, 'Unknown task of reregistered agent', effects);
 }
 
-/** Whether the framework has already acknowledged this task's terminal status. The agent's report may be older. */
+/** Whether the framework has acknowledged this task's terminal status, possibly after the agent sent its report. */
 function hasAcknowledgedEnd({ completedTasks }: Framework, { taskId, agentId }: TaskMessage): boolean {
   for (const { id, agentId: ranOn, updateState } of completedTasks.toArray()) {
     if (id === taskId && ranOn === agentId && updateState !== null && isTerminal(updateState)) return true;

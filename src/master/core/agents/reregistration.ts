@@ -270,7 +270,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   if (!total.equals(agent.total)) rescindAgentOffers(state, agent, effects);
   changeTotal(state, agent, total);
   if (agent.link !== null && agent.link !== link.id) {
-    // The old connection may be broken without notice: offers and messages sent over it may be lost.
+    // Treat the old connection as lost. It may have been broken for some time, and dropped messages.
     closeLink(state, agent.link, 'agent reregistered on another connection', effects);
     disconnectAgent(state, agent, effects);
   }

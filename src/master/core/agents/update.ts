@@ -44,8 +44,8 @@ export function updateAgent(
 }
 
 /**
- * The agent's reported non-revocable resources, with its known dynamic reservations and volumes applied if the report
- * lacks them.
+ * The non-revocable resources in an agent's update. If the update omits the dynamic reservations and volumes that the
+ * master knows, they are applied to the result.
  */
 function withCheckpointed(agent: Agent, call: MessageOf<'UPDATE_AGENT'>): Agent['total'] {
   const given = resourcesFromMessages(call.totalResources).nonRevocable();

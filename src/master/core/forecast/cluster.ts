@@ -21,7 +21,7 @@ export interface Size {
 /** Equal tasks of a framework on one agent that end together. */
 export interface Batch {
   readonly agent: number;
-  /** The framework's leaf in the share tree. */
+  /** The id of the framework's node in the `ShareTree`, which tracks dominant shares. */
   readonly leaf: number;
   readonly size: Size;
   readonly count: number;
@@ -44,15 +44,15 @@ export interface Client {
   readonly priority: number;
   readonly lengths: TaskLengths;
   /**
-   * The number of the client's running and recently ended tasks. It breaks ties between clients with equal shares,
-   * standing in for the number of grants, which the real allocator uses.
+   * The number of the client's running and recently ended tasks. The forecast uses it to break ties between equal
+   * shares, as an approximation of the grant count that the real allocator uses.
    */
   readonly launches: number;
   /**
    * The tasks that the client is expected to submit. The last element of `needs` gives the resources of each such task.
    */
   readonly arrivals: readonly Arrival[];
-  /** Whether constraints and capabilities allow the client's task `needs[need]` on this agent. */
+  /** Whether constraints and capabilities allow a task to run on an agent. `need` is the task's index in `needs`. */
   readonly suits: (agent: number, need: number) => boolean;
   /** Whether the client's capabilities and offer constraints allow the agent at all. */
   readonly mayUse: (agent: number) => boolean;
@@ -148,7 +148,9 @@ class ClusterCopy {
   private readonly lengths = new Map<unknown, Map<unknown, TaskLengths>>();
   private readonly allLengths = new TaskLengths();
   private tables = 0;
-  /** How long ago the latest tasks of each framework started, by the framework's leaf in the share tree. */
+  /**
+   * For each framework (by its node in the `ShareTree`): how many milliseconds ago each of its recent tasks started.
+   */
   private readonly starts = new Map<number, number[]>();
 
   constructor(
@@ -189,9 +191,11 @@ class ClusterCopy {
   }
 
   /**
-   * Records the run times of ended tasks, which are given oldest first. `areAll` is false if older tasks were dropped
-   * from the list. In that case, observation is taken to begin when the first listed task ended; otherwise the sample
-   * would favour long tasks.
+   * Records the run times of ended tasks, which are given oldest first.
+   *
+   * If `areAll` is false, tasks that ended earlier were dropped. Long tasks are then overrepresented, since they
+   * outlived the short tasks that started with them. To correct that, only run time after the first listed end is
+   * counted.
    */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);

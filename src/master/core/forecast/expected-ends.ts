@@ -1,6 +1,7 @@
 /**
- * Estimates for the scheduler when tasks without a time limit will end: the median run time of the tasks that reached
- * the same age. There is no estimate if hardly any task of the role has ended, or if the task may be a service.
+ * Estimates when running tasks without a time limit will end, so that the scheduler can plan with them. For a task that
+ * has run for 10 minutes, the estimate is the median run time of similar tasks that ran at least that long. There is no
+ * estimate if few tasks of the role have ended, or if the task is expected to run for very long.
  */
 import type { ExpectedEnd } from '../../../allocator/model.js';
 import { heldBy } from '../offers/time-limits.js';
@@ -12,11 +13,9 @@ import { TaskLengths } from './task-lengths.js';
 /** Estimates are recomputed after this time, plus a millisecond for each running task. */
 const RENEW_MS = 5_000;
 
-/**
- * End times are estimated only for roles in which at least `LEAST_ENDED` tasks have finished. The estimates use the
- * most recent `MOST_ENDED` finished tasks of each framework.
- */
+/** End times are estimated only for roles in which at least this many tasks have finished. */
 const LEAST_ENDED = 3;
+/** The estimates use at most this many recently finished tasks of each framework. */
 const MOST_ENDED = 200;
 
 /**

@@ -9,8 +9,8 @@ import type { Batch, Client, Cluster, Size } from './cluster.js';
 import type { Amounts, HeldByNode } from '../share-tree.js';
 
 /**
- * The probability that a task shares its random run-time quantile with similar tasks, instead of getting its own.
- * Similar tasks often belong to one job, and so tend to end together.
+ * Similar tasks often belong to one job, and so tend to end together. To model that, a task reuses the random number of
+ * its similar tasks with this probability when its end time is sampled.
  */
 const ALIKE = 0.8;
 
@@ -20,11 +20,9 @@ const ALIKE = 0.8;
  */
 const MAX_BACKLOG = 10_000;
 
-/**
- * The simulation yields to the caller after it has chosen random end times for `TASKS_PER_STEP` tasks, or has checked
- * about `CLIENTS_PER_STEP` clients for whether they can use free resources.
- */
+/** The simulation yields to its caller after sampling end times for this many tasks. */
 const TASKS_PER_STEP = 2_000;
+/** The simulation also yields after checking about this many clients for whether their tasks fit. */
 const CLIENTS_PER_STEP = 2_000;
 
 interface Submission {
@@ -38,30 +36,29 @@ interface Submission {
 interface Wakeup {
   readonly atMs: number;
   readonly agent: number;
-  /**
-   * The tasks that end at this time. Null if the wakeup is instead that an offer filter of the forecast framework
-   * expires.
-   */
+  /** The tasks that end at this time; null if an offer filter expires instead. */
   readonly ended: Batch | null;
 }
 
 export interface Subject {
   readonly cluster: Cluster;
-  /** By agent: in how many milliseconds the offer filter expires, for the framework whose wait is forecast. */
+  /** The agents that the waiting framework has declined, each with the milliseconds until its offer filter expires. */
   readonly refused: ReadonlyMap<number, number>;
   /** The agents whose free resources already fit a task of some client. */
   readonly openAgents: readonly number[];
-  /** The work limit: a run is abandoned after this many wakeups. */
+  /** The work limit: a simulation is abandoned after it has processed this many task ends and filter expiries. */
   readonly maxWakeups: number;
-  /** The number of wakeups simulated in all runs so far, and the latest simulated time that any has reached. */
+  /** The number of task ends and filter expiries that all simulations have processed so far. */
   wakeups: number;
+  /** The latest simulated time that any simulation has reached so far. */
   reachedMs: number;
 }
 
 /**
  * Runs one simulation, and returns how many milliseconds the framework waits. Returns Infinity if the framework is
  * never served, or the work limit is hit. To save work, running tasks that would end after `horizonMs` are treated as
- * never ending. If the simulation then runs out of wakeups, it is repeated without that shortcut.
+ * never ending. If the framework still waits when nothing is left to happen, the simulation is repeated without that
+ * shortcut.
  */
 export function* simulateFuture(subject: Subject, seed: number, horizonMs: number): Generator<'', number> {
   const future = new Future(subject, seed);
@@ -117,8 +114,8 @@ class Future {
   }
 
   /**
-   * Schedules the end of each running task at a random time. Times after `horizonMs` are not scheduled; returns false
-   * if there was such a time.
+   * Samples a random end time for each running task, and adds it to the timeline. Times after `horizonMs` are left out.
+   * Returns false if any was left out.
    */
   *drawEnds(horizonMs: number): Generator<'', boolean> {
     const { tasks } = this.subject.cluster;
@@ -142,7 +139,10 @@ class Future {
     return isComplete;
   }
 
-  /** Advances to the next wakeup: adds the work submitted until then, and frees the resources of ended tasks. */
+  /**
+   * Advances simulated time to the next task end or filter expiry. Adds the work that is submitted until then, and
+   * frees the resources of the ended tasks.
+   */
   next(): Wakeup | undefined {
     const next = this.timeline.pop();
     for (; this.submitted < this.submissions.length; this.submitted++) {
@@ -191,14 +191,14 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.tasksFitting(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // If the framework has declined this agent, its offer filter applies only at time 0. At any later wakeup, the
-      // filter has expired or a task has ended, which makes the offer larger than the declined one.
+      // An offer filter on this agent matters only at the start of the simulation. The agent is revisited only when the
+      // filter expires or a task ends, and the filter does not apply to an offer that has grown.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;
   }
 
-  /** The number of tasks that fit. */
+  /** How many tasks of the size `need` fit into the agent's free resources. */
   private tasksFitting(need: Amounts, agent: number, withReserved: boolean): number {
     const { unreserved, reserved } = this.free;
     let tasks = Infinity;

@@ -25,7 +25,10 @@ export type Forecast = { readonly source: Source; readonly needs: readonly Quant
   | { readonly type: 'unknown'; readonly endedTasks: number }
   /** There is no forecast for gangs. */
   | { readonly type: 'gang' }
-  /** A 90 % interval of the wait, in milliseconds from now; Infinity: beyond the simulated time. */
+  /**
+   * A 90 % prediction interval for the wait, in milliseconds. A bound is Infinity if the simulation did not get that
+   * far.
+   */
   | { readonly type: 'interval'; readonly fromMs: number; readonly toMs: number; readonly endedTasks: number }
 );
 
@@ -43,17 +46,17 @@ const FUTURES = 100;
 const MIN_FUTURES = 20;
 const MAX_DRAWS = 500_000;
 
-/**
- * The work limits of a forecast: the number of simulated wakeups, and that number multiplied by the number of clients.
- */
+/** The work limit of a forecast: the number of task ends and filter expiries that it may simulate. */
 const MAX_WAKEUPS = 40_000;
+/** Each simulated task end compares all clients. This limits the total of such comparisons in a forecast. */
 const MAX_COMPARISONS = 1_000_000;
 
-/**
- * The interval leaves out this fraction of the simulated waits at each end. It is then widened by the factor `MARGIN`,
- * because the future may differ from the past. About nine of ten real waits fall into it (docs/comparisons.md).
- */
+/** The predicted interval omits this fraction of the shortest simulated waits, and the same fraction of the longest. */
 const OUTSIDE = 0.05;
+/**
+ * The predicted interval is widened by this factor, because the future may differ from the past. About nine of ten real
+ * waits then fall into it (docs/comparisons.md).
+ */
 const MARGIN = 1.5;
 
 /**

@@ -1,10 +1,10 @@
 /**
- * The distribution of task run times, estimated by survival analysis. A life table has the hazard for each age: the
- * fraction of the tasks of that age that ended then. So tasks that still run count, too, as do those that were observed
- * only from some age on.
+ * Estimates the distribution of task run times by survival analysis. For each task age, a table holds the hazard: the
+ * probability that a task which has reached this age ends at it. This method can also use tasks that are still running,
+ * or whose beginning was not observed.
  *
- * With few observations, a table is close to its parent (shrinkage). The parent of a task size is its framework, then
- * the role, then the whole cluster.
+ * There are tables for the cluster, each role, each framework and each task size. A table with few observations is
+ * blended with the next broader table, its parent.
  */
 
 /**
@@ -15,16 +15,20 @@ const PER_DOUBLING = 8;
 const FIRST_MS = 100;
 const AGES = 32 * PER_DOUBLING;
 
-/** The prior, used without observations: half of the running tasks end before their age has doubled. */
+/**
+ * The probability that a task ends within one histogram bucket, if nothing has been observed. It assumes that half of
+ * the running tasks end before their age has doubled.
+ */
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
 /**
- * How strongly the parent table and the prior influence an estimate. A weight of 1 counts as much as one observed task.
+ * An estimate is blended with that of a broader group, such as the role. That group counts as this many observed tasks.
  */
 const PARENT_WEIGHT = 1;
+/** The broadest estimate is blended with `PRIOR_RATE`, which counts as this many observed tasks. */
 const PRIOR_WEIGHT = 0.1;
 
-/** Caps the hazard below 1, so that `log(1 - hazard)` is finite. */
+/** Caps the probability `p` that a task ends in a histogram bucket, so that `log(1 - p)` is finite. */
 const ALMOST_ALL = 0.999;
 
 function intervalOf(ageMs: number): number {
@@ -40,14 +44,20 @@ export class TaskLengths {
   /** The number of tasks that ended at each age. */
   private readonly ends = new Float64Array(AGES);
   /**
-   * The shortest and the longest observed run time in each age interval. If all tasks run about equally long, these
-   * give a more precise estimate than the interval's bounds.
+   * The shortest and the longest observed run time in each histogram bucket. If all tasks run about equally long, these
+   * give a more precise estimate than the bucket's bounds.
    */
   private readonly first = new Float64Array(AGES).fill(Infinity);
   private readonly last = new Float64Array(AGES);
-  /** A difference array: its prefix sums are the numbers of tasks under observation at each age. */
+  /**
+   * How the number of observed tasks changes from one histogram bucket to the next. The sum up to a bucket is the
+   * number of tasks that were seen running at that age.
+   */
   private readonly moves = new Float64Array(AGES + 1);
-  /** The cumulative hazard at the start of each interval; null until it is needed. */
+  /**
+   * For each histogram bucket: -log of the probability that a task runs long enough to reach it (the cumulative
+   * hazard). Computed on first use.
+   */
   private hazards: Float64Array | null = null;
   /** Number of observed ends. */
   ended = 0;
@@ -55,8 +65,8 @@ export class TaskLengths {
   constructor(private readonly parent: TaskLengths | null = null) {}
 
   /**
-   * Records that a task was seen running from the age `fromMs` to the age `toMs`, in this table and its parents.
-   * REQUIRES: `endOf` has not been called yet, because it caches its computation.
+   * Records that a task was seen running from the age `fromMs` to the age `toMs`, in this distribution and in the
+   * broader ones that include it. REQUIRES: `endOf` has not been called yet, because it caches its computation.
    */
   observe(fromMs: number, toMs: number, hasEnded: boolean): void {
     const first = fromMs <= 0 ? 0 : intervalOf(fromMs) + 1;
@@ -109,8 +119,8 @@ export class TaskLengths {
   }
 
   /**
-   * For each age interval, the probability that a task of that age ends in it (the hazard). The observations are
-   * blended with the parent table, or with the prior if there is no parent.
+   * For each histogram bucket, the probability that a task ends in it once it has reached it. To smooth sparse data,
+   * the observations are blended with the next broader distribution, or else with `PRIOR_RATE`.
    */
   private rates(): Float64Array {
     const above = this.parent?.rates();

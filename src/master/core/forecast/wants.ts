@@ -13,8 +13,8 @@ export interface Need {
 }
 
 /**
- * `stated`: the framework has stated what it waits for; `minimum`: it has set the smallest offer that it accepts;
- * `latest`: the resources of its latest task; `any`: it has stated and launched nothing, and any offer counts.
+ * Where the forecast takes a framework's task size from: its stated demand (`stated`), the smallest offer that it
+ * accepts (`minimum`), or its latest task (`latest`). With `any`, nothing is known, and any offer is assumed to do.
  */
 export type Source = 'stated' | 'minimum' | 'latest' | 'any';
 
@@ -59,8 +59,8 @@ export function assumedWants(framework: Framework, role: string, isSubject: bool
 }
 
 /**
- * Appends an element with 0 tasks to the framework's current demand. The simulation raises that element's count
- * whenever the framework is predicted to submit tasks.
+ * Adds a placeholder for future submissions to a framework's demand. It starts with 0 tasks, and the simulation adds
+ * tasks whenever the framework is predicted to submit some.
  */
 export function withLater(now: Wants | null, later: Wants | null): Wants | null {
   if (later === null) return now;

@@ -8,7 +8,7 @@ import type { MasterEffect } from '../events.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 
-/** Lease holders are notified only of demand that still waits after this time. */
+/** A framework must wait this long for resources before the holders of leases are told that it is waiting. */
 const DELAY_MS = 20;
 /** The interval at which the master checks whether frameworks are still waiting for resources. */
 const INTERVAL_MS = 200;
@@ -39,12 +39,13 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
 }
 
 /**
- * Sends a heartbeat with `othersWait` to each lease holder for which that value has changed, or which has reconnected.
+ * Tells each framework that holds leases whether other frameworks are waiting for resources. The heartbeat with this
+ * flag is sent only if the flag has changed, or the framework has reconnected.
  */
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {
   const { contention } = state.demandChecks;
   const { holders, asking } = contention;
-  // Stop at two waiting frameworks: even if a lease holder is one of them, the second shows that someone else waits.
+  // Each lease holder only needs to know whether a framework other than itself is waiting. So finding two is enough.
   const waiting: Framework[] = [];
   for (const framework of asking) {
     if (!isWaiting(state, framework)) asking.delete(framework);

@@ -72,7 +72,7 @@ function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: Rejec
   toFramework(framework, { type: 'ERROR', ...refusal }, effects);
 }
 
-/** Removes filters and resumes offers in these roles; all if none is named. */
+/** Removes the framework's offer filters and resumes its offers in these roles. An empty list means all roles. */
 function resume({ allocator }: MasterState, framework: Framework, roles: readonly string[]): void {
   allocator.reviveOffers(framework.id, roles);
   if (framework.suppressedRoles.size === 0) return;

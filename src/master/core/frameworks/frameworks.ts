@@ -250,8 +250,8 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
 const PAUSED_FAILOVER_MS = 24 * 3_600_000;
 
 /**
- * A framework lost its connection: it gets no offers and must resubscribe within its failover timeout. `isTimeout`: the
- * framework did not close the connection, but was silent.
+ * Handles the loss of a framework's connection. The framework gets no more offers, and must resubscribe within its
+ * failover timeout. `isTimeout` is true if the connection timed out, rather than being closed.
  */
 export function disconnectFramework(
   state: MasterState,
@@ -305,8 +305,8 @@ export function subscribedEvent(
 }
 
 /**
- * Starts the failover timeout of a framework known only from an agent. It is at least the reregistration timeout of
- * agents, since most frameworks take a while to resubscribe after a failover. (Mesos waits forever.)
+ * Starts the failover timeout of a framework that an agent has reported, but that has not subscribed to this master.
+ * Frameworks take a while to find a new leader, so they get at least as long as agents do. (Mesos waits forever.)
  */
 export function startFailoverTimeout(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const failoverMs = (framework.info.failoverTimeoutSeconds ?? 0) * 1000;

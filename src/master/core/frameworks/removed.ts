@@ -3,7 +3,7 @@ import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { evictOldest } from '../history.js';
 import type { Framework, MasterState } from '../state.js';
 
-/** Maximum number of removed framework ids from other masters; the oldest are evicted. */
+/** How many ids of removed frameworks are remembered. This matters only for ids that other masters have issued. */
 const MAX_REMOVED_IDS = 10_000;
 
 export function keepRemoved(state: MasterState, framework: Framework): void {

@@ -181,7 +181,8 @@ function resubscribe(
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
     return;
   }
-  // A job controller may change immutable fields: earlier releases registered it with the user of the master's process.
+  // Fields such as `user` normally cannot change on resubscription. Job controllers are exempt, because earlier
+  // releases registered them with a different user (that of the master's process).
   const frameworkInfo = isOfJobs(link) ? call.frameworkInfo : keepImmutable(known.info, call.frameworkInfo);
   const refusal = plainRejection(validatePrincipal(known.info, frameworkInfo));
   if (refusal !== null) {

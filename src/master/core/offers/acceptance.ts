@@ -17,11 +17,9 @@ export interface Acceptance {
   /** Resized volumes, which later operations of this call cannot use. */
   resized: Resources;
   readonly conversions: Conversion[];
-  /**
-   * `planned` lists the accepted offers that the scheduler has made. `limitMs` is the time limit that they impose on
-   * the launched tasks; Infinity if there is none.
-   */
+  /** The accepted offers that came from the scheduler, rather than from the allocation cycle. */
   readonly planned: readonly Offer[];
+  /** The time limit that the offers impose on the launched tasks; Infinity if there is none. */
   readonly limitMs: number;
   /** The call's tasks that have a time limit, including any whose launch is then rejected. */
   readonly limited: TaskInfo[];

@@ -57,8 +57,8 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
     messages.push(makeOffer(state, parties, resources, rows, row, gangs));
   };
 
-  // Handle grants to frameworks that already hold optimistic offers last. Such a grant is reduced so that it does not
-  // overlap those offers, and the reduction depends on what the other frameworks have been offered.
+  // Frameworks that already hold optimistic offers are handled last. Their new offers are trimmed to avoid overlapping
+  // the old ones, and how much is trimmed depends on the offers to all other frameworks.
   const ofHolders: [Parties, number][] = [];
   const unsent: number[] = [];
   for (let row = 0; row < rows.count; row++) {
@@ -100,8 +100,8 @@ function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | 
   const agent = state.agents.get(rows.agentId(row) as AgentId);
   if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
 
-  // While an ACCEPT of an optimistic offer waits for this agent, new offers could keep it waiting for ever. Offers for
-  // stated demand are still allowed, because they are answered at once.
+  // An ACCEPT of an optimistic offer may be waiting for other offers on this agent to be answered. Make no new offers
+  // meanwhile, or it could wait for ever. Offers for stated demand are exempt, because they are answered at once.
   const role = rows.role(row);
   const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
   return isForDemand || !state.optimistic.accepts.has(agent) ? { framework, agent, role, isForDemand } : null;
@@ -192,8 +192,8 @@ export function offerMessage(offer: Offer): OfferMessage {
 }
 
 /**
- * The unavailability to show in a backfill offer. It begins when a claim needs the resources (`untilMs`), and has no
- * end. If the agent's maintenance starts earlier, that is shown instead.
+ * A backfill offer announces its deadline to the framework as an open-ended maintenance window that begins at
+ * `untilMs`. Returns that window, or the agent's real maintenance window if that begins earlier.
  */
 function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMessage {
   return unavailability !== null && unavailability.startMs <= untilMs ? unavailability : { startMs: untilMs };

@@ -13,8 +13,8 @@ import { hasReleasedResources } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 
 /**
- * The time limit for tasks launched on these offers; Infinity: none. An ACCEPT does not say which task uses which
- * offer, so the longest duration applies, capped by the earliest backfill deadline.
+ * The time limit for tasks launched on these offers, or Infinity if there is none. An ACCEPT does not say which task
+ * uses which offer, so the longest duration applies, capped by the earliest backfill deadline.
  */
 export function limitOf(offers: readonly Offer[], nowMs: number): number {
   let longestMs = 0;
@@ -26,7 +26,10 @@ export function limitOf(offers: readonly Offer[], nowMs: number): number {
   return Math.min(longestMs, Math.max(1, untilMs - nowMs));
 }
 
-/** Applies the offers' time limit to tasks before their launch, and lists those with a limit in `limited`. */
+/**
+ * Caps the tasks' time limits at the limit of their offers. Tasks that have a limit are added to `acceptance.limited`,
+ * so that their deadlines can be reported after the launch.
+ */
 export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): readonly TaskInfo[] {
   const { limitMs, limited, framework } = acceptance;
   const result =
@@ -68,8 +71,8 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Reports the deadlines of the launched tasks to the allocator. The resources of an executor keep the end time
- * that was recorded for the offer.
+ * Tells the allocator the deadlines of the launched tasks, which replace the end time that it assumed for the offer. An
+ * executor has no deadline of its own, so its resources keep the assumed end time.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {
   const offeredMs = lastEndOf(planned);
@@ -100,7 +103,10 @@ export function recoverEnds(state: MasterState, agent: Agent, reported: readonly
   }
 }
 
-/** Changes the time limit of a job's running tasks, including tasks that agents report later. Infinity: no limit. */
+/**
+ * Changes the time limit of a job's running tasks, including tasks that agents report later. Infinity removes the
+ * limit.
+ */
 export function moveLimits(state: MasterState, framework: Framework, job: string, limitMs: number): void {
   const { info, tasks, movedLimits } = framework;
   if (info.runsJobs !== true || movedLimits.get(job) === limitMs) return;

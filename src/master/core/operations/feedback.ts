@@ -1,8 +1,10 @@
 /**
- * Operation feedback, for operations with an id. Status updates of agents are forwarded as UPDATE_OPERATION_STATUS, and
- * acknowledgements are sent back; reconciliation returns the latest known status. Operations take effect without
- * waiting for feedback. Without an id their result is visible only in later offers. Facts: `updateOperationStatus`,
- * `acknowledgeOperationStatus`, `reconcileOperations`, `sendBulkOperationFeedback` of Mesos' master.
+ * Handles operation feedback: a framework that gives an operation (such as RESERVE) an id gets status updates for it.
+ * The master forwards the agent's updates and the framework's acknowledgements, and answers reconciliations with the
+ * latest status. Operations take effect without waiting for feedback.
+ *
+ * Facts: `updateOperationStatus`, `acknowledgeOperationStatus`, `reconcileOperations`, `sendBulkOperationFeedback` of
+ * Mesos' master.
  */
 import { defined } from '../../../base/defined.js';
 import { mix32 } from '../../../base/mix32.js';
@@ -58,7 +60,7 @@ function newUuid(state: MasterState): Uint8Array {
   return uuid;
 }
 
-/** Adds an operation and sends it to its agent to request feedback. */
+/** If the operation has an id, records it as pending and sends it to its agent, which reports its status. */
 export function requestFeedback(
   state: MasterState,
   framework: Framework,
@@ -207,7 +209,7 @@ export function reconcileOperations(
   state.counters.plain.messages_reconcile_operations++;
   const send = (status: OperationStatus): void =>
     toFramework(framework, { type: 'UPDATE_OPERATION_STATUS', status }, effects);
-  // Sent without a uuid, so no acknowledgement is needed.
+  // Strip the uuid from a repeated status, so that the framework need not acknowledge it.
   const known = ({ latestStatus: { uuid: _uuid, ...status } }: FeedbackOperation): void => send(status);
   if ((call.operations ?? []).length === 0) framework.operations.forEach(known);
   for (const { operationId, agentId, resourceProviderId } of call.operations ?? []) {

@@ -80,8 +80,8 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // A claimant may have the IP address of the disconnected machine that holds the id, as after a disk restore. That
-      // address in `keep` then selects the claimant.
+      // After a disk restore, a claimant may have the same IP address as the disconnected machine that holds the id. If
+      // the operator names that address, assume that the claimant is meant.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);
@@ -102,15 +102,18 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
 
 type Place = Pick<Claimant, 'hostname' | 'ip' | 'port'>;
 
-/** The machine that has registered last with an id. Its IP address is known only while it is registered. */
+/**
+ * The address of the machine that last registered with this agent id. Its IP address is empty unless the agent is still
+ * registered.
+ */
 function holderOf(state: MasterState, id: AgentId): Place {
   const { hostname = id, port = 0 } = lastInfoOf(state, id) ?? {};
   return { hostname, port, ip: state.agents.get(id)?.ip ?? '' };
 }
 
 /**
- * Why resolving the conflict this way could lose data: the machine to keep lacks a volume, or is out of contact. The
- * text names the volume and a safe alternative. Null if nothing is at risk.
+ * Checks whether giving a disputed agent id to the chosen machine could lose data, because that machine lacks a volume
+ * or is out of contact. Returns a warning that names the volume and a safe alternative, or null if nothing is at risk.
  */
 function lossOfOnlyCopy(
   state: MasterState,

@@ -14,7 +14,7 @@ export type CallOf<T extends OperatorCall['type']> = Extract<OperatorCall, { rea
 export interface OperatorHandler<C> {
   /** Validates the call without side effects; null if it is valid. */
   check?(state: MasterState, call: C): CallResult | null;
-  /** The operation to store in the registry before the call takes effect; null: none. */
+  /** The operation to store in the registry before the call takes effect; null if nothing must be stored. */
   store?(state: MasterState, call: C): RegistryOperation | null;
   /** Performs the call. Returns null if it responds later, with an `AnswerOperator` effect for `request`. */
   act(state: MasterState, call: C, effects: MasterEffect[], request: number): CallResult | null;

@@ -56,7 +56,8 @@ function act(state: MasterState, call: ResourceCall, effects: MasterEffect[]): C
   const operation = readOperation(message);
   if (agent === undefined || operation === null) return NO_AGENT;
   const conversions = conversionsOf(operation);
-  // An offered shared volume still counts as available, so `rescindForResources` would miss its offers.
+  // Rescind offers of the destroyed volumes explicitly. The step below rescinds only until the resources are available,
+  // and a shared volume counts as available even while it is offered.
   if (message.type === 'DESTROY') rescindVolumes(state, agent, message, effects);
   const needed = conversions.reduce((sum, { consumed }) => sum.plus(consumed), Resources.EMPTY);
   rescindForResources(state, agent, needed, effects);

@@ -107,7 +107,7 @@ export const OPERATOR_ROLE_CALLS: { readonly [T in Calls]: OperatorHandler<CallO
   },
 };
 
-/** Throws MeteError for a quota that the allocator rejects: once stored, it would prevent the start of every master. */
+/** Throws MeteError if the allocator would reject the quota. This keeps invalid quotas out of the registry. */
 function checkForAllocator({ allocator }: MasterState, config: QuotaEntry): void {
   allocator.checks.quotas(new Map([[config.role, allocatorQuota(config)]]));
 }
@@ -215,8 +215,8 @@ function rescindFor(state: MasterState, config: QuotaEntry, effects: MasterEffec
 }
 
 /**
- * For SET_QUOTA: rescinds offers, agent by agent, until the rescinded resources cover the guarantee. It continues until
- * it has also freed one agent for each active framework of the role.
+ * For SET_QUOTA: rescinds offers, agent by agent, to free resources for the new guarantee. It stops once they cover the
+ * guarantee, and come from at least as many agents as the role has active frameworks.
  */
 function rescindForGuarantee(state: MasterState, { role, guarantees = {} }: QuotaEntry, effects: MasterEffect[]): void {
   const wanted = quantitiesFromRecord(guarantees);

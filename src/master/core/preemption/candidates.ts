@@ -40,8 +40,8 @@ export interface Candidate extends Victim {
    */
   readonly victimClass: number;
   /**
-   * Like `cost`, but counts only the work that the victim did before the preemptor's role fell short of its fair share.
-   * This is the value that `Entitlement.maxCost` limits.
+   * The part of the victim's lost work that was done before the preemptor's role fell below its fair share. Only this
+   * part counts against the limit `Entitlement.maxCost`.
    */
   readonly earlierCost: number;
   /** The resources that the preemptor could use if this victim ended, by agent. */
@@ -51,13 +51,11 @@ export interface Candidate extends Victim {
 /** An agent on which the preemptor's tasks could run, with its free resources and possible victims. */
 export interface Site {
   readonly agent: Agent;
-  /** The resources that the preemptor can get without victims, including those in `offers`. */
+  /** The resources that the preemptor can get without killing a task, including by rescinding offers. */
   readonly spare: Resources;
-  /**
-   * The resources that the victims of earlier preemptions will release, and that those preemptions do not need. `free`
-   * is `spare` plus `surplus`.
-   */
+  /** The resources that the victims of earlier preemptions will release beyond what those preemptions need. */
   readonly surplus: Resources;
+  /** The amounts that the preemptor can get without new victims: `spare` plus `surplus`. */
   readonly free: Vector;
   /** The resources that this number of the preemptor's tasks takes on the agent. */
   readonly needOf: (tasks: number) => Vector;
@@ -74,7 +72,10 @@ export interface Site {
   readonly candidates: readonly Candidate[];
 }
 
-/** The running tasks of a gang. `made` caches the gang as a possible victim; null if the gang cannot be preempted. */
+/**
+ * The running tasks of a gang, which can only be preempted together. `made` caches their `Candidate`, and is null if
+ * any task is protected.
+ */
 interface Gang {
   readonly tasks: Task[];
   made?: Candidate | null;
@@ -131,8 +132,8 @@ export class Candidates {
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
   /**
-   * `restricted` names the resources of which quota may forbid the preemptor to take idle amounts. For these resources,
-   * the search counts on victims to release what is needed.
+   * `restricted` names resources, such as cpus, for which the preemptor may be out of quota. The search ignores their
+   * idle, unreserved amounts, so victims must release what is needed.
    */
   constructor(
     private readonly search: Search,
@@ -150,7 +151,7 @@ export class Candidates {
     const { entitlement, view, restricted } = this;
     const needOf = (tasks: number): Vector => this.needOn(agent, tasks);
 
-    // A gang may span a limited number of agents, so require each agent to hold an equal part of its tasks.
+    // If a gang may span only a few agents, each must fit several tasks: 8 tasks on at most 2 agents need 4 on each.
     const need = needOf(Math.max(1, Math.ceil(entitlement.tasks / view.sizes.agents.max)));
     this.search.work++;
     if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;

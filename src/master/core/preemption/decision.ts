@@ -125,12 +125,11 @@ function lackOf({ protections }: Candidates): Obstacle {
 }
 
 /**
- * Yields the agents that suit the request, starting at the cursor. If the request has `near`, agents with the same
- * value of that attribute, such as the same rack, are yielded together.
+ * Yields the agents that suit the request, starting at the cursor. If the request must stay within a group of agents,
+ * such as a rack (`near`), each group's agents are yielded together.
  *
- * The caller may stop early. So without `near`, two kinds of promising agents come first. On the first kind, a task
- * still has a notice from a cancelled or shrunken preemption, which can be reused. On the second, the victims of
- * earlier preemptions will leave enough free for a task of this request.
+ * Otherwise promising agents come first, because the caller may stop early. An agent is promising if one of its tasks
+ * has an unused preemption notice, or if earlier preemptions will leave enough free there for a task.
  */
 function* suitable(
   search: Search,
@@ -166,9 +165,9 @@ function* suitable(
 }
 
 /**
- * Collects agents on which preempting would help, until `MAX_SITES` or `MAX_WORK` is reached. The agents are grouped by
- * the attribute that `near` names, such as the rack. For a gang, the search may go past these limits to find enough
- * agents in a group that it has begun.
+ * Collects the agents on which preempting would help, up to a work limit. If the request must stay within a group of
+ * agents, such as a rack, the result has one list for each group. For a gang, the search may exceed the limit to find
+ * enough agents in the current group.
  */
 function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suited>, candidates: Candidates): Site[][] {
   const { gang = false, near } = entitlement.request;

@@ -18,11 +18,9 @@ interface Extent extends ClientName {
 }
 
 export interface Entitlement extends Extent {
-  /**
-   * The maximum work that victims may lose for each task of the preemptor, in the unit of `Victim.cost`. Only work that
-   * the victims did before `sinceMs` counts.
-   */
+  /** The maximum work that victims may lose for each task of the preemptor, in the unit of `Victim.cost`. */
   readonly maxCost?: number;
+  /** Only work that the victims did before this time counts against `maxCost`. */
   readonly sinceMs?: number;
   /** Whether tasks of this role and priority can be victims at all. */
   concerns(role: string, priority: number): boolean;
@@ -65,7 +63,7 @@ export function priorityEntitlement(preemptor: ClientName, request: WaitingReque
 function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boolean {
   const below = ledger.belowGuarantee(role);
   if (below.size === 0) return false;
-  // Reservations count towards the guarantee whether tasks use them or not.
+  // If the task uses only reserved resources, check those, since reservations count towards the guarantee too.
   const used = governed(resources).size > 0 ? governed(resources) : resources.scalarQuantities();
   const guaranteed = [...below].filter(([name]) => used.has(name));
   return guaranteed.length > 0 && guaranteed.every(([, milli]) => milli >= 0);
@@ -91,8 +89,8 @@ export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request:
 }
 
 /**
- * How many of the request's tasks the role needs to reach the fraction `part` of its fair share. Tasks that would take
- * the role above its full fair share are not counted.
+ * How many of the request's tasks the role needs to reach the fraction `part` of its fair share, without exceeding the
+ * whole fair share.
  */
 function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
@@ -106,11 +104,11 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * Preemption by fair share, for a role that holds less than the fraction `part` of its fair share. A victim's role must
- * be above its own fair share, and must keep at least `part` of it. These conditions apply at every level of the role
- * tree below the two roles' common ancestor.
+ * Preemption by fair share. With `part` = 0.5, a role that holds less than half of its fair share may preempt. Victims
+ * come from roles above their fair share, and those roles must keep at least half of it. For nested roles, this applies
+ * at every level below the common ancestor.
  *
- * Since tasks are indivisible, a victim's role may fall below `part` if its weighted share stays at or above the
+ * Since tasks are indivisible, a victim's role may lose more, as long as its weighted share does not fall below the
  * preemptor's.
  */
 export function shareEntitlement(

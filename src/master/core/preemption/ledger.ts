@@ -31,7 +31,7 @@ export class Ledger {
   private readonly chains = new Map<string, readonly ShareNode[]>();
   private readonly consumption = new Map<string, Map<string, number>>();
 
-  /** `waiting`: what the waiting requests of each role need; null if fair shares are not needed. */
+  /** `waiting` has the resources that each role's waiting requests need. Pass null to skip computing fair shares. */
   constructor(
     private readonly state: MasterState,
     outlook: Pick<Outlook, 'released' | 'taken'>,
@@ -58,8 +58,8 @@ export class Ledger {
   }
 
   /**
-   * How far the role's top-level role is below its guarantee, for each resource. Negative if it uses more than the
-   * guarantee.
+   * The unused part of the quota guarantee that applies to this role, for each resource. Guarantees belong to top-level
+   * roles. An amount is negative if the usage exceeds the guarantee.
    */
   belowGuarantee(role: string): Quantities {
     const top = topLevelRole(role);
@@ -119,7 +119,10 @@ export class Ledger {
     this.divide([...tops.values()], Math.max(1, this.sumOfShares([...tops.values()])));
   }
 
-  /** The sum of dominant shares. It exceeds the parent's share if the siblings have different dominant resources. */
+  /**
+   * The sum of the dominant shares of sibling roles. It can exceed their parent's share, for example if one role mostly
+   * uses cpus and another mostly memory.
+   */
   private sumOfShares(siblings: readonly ShareNode[]): number {
     return siblings.reduce((sum, node) => sum + this.shareOf(node), 0);
   }
