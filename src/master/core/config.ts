@@ -56,7 +56,7 @@ export interface MasterConfig {
   readonly agentRemovalRate?: RemovalRate;
   /** How often unreachable and gone agents are garbage-collected from the registry. */
   readonly registryGcIntervalMs?: number;
-  /** Agents that have been unreachable or gone for longer than this are garbage-collected. */
+  /** Agents that are unreachable or gone for this long are garbage-collected, unless they have volumes or jobs. */
   readonly registryMaxAgentAgeMs?: number;
   /** If more agents than this are unreachable, the oldest are garbage-collected. The same applies to gone agents. */
   readonly registryMaxAgentCount?: number;

@@ -22,7 +22,9 @@ export const NOT_RECOVERED = 'Master has not finished recovery';
 /** Capabilities of this master; a registry may require a minimum. */
 export const MASTER_CAPABILITIES = ['AGENT_UPDATE', 'AGENT_DRAINING', 'QUOTA_V2'] as const;
 
-/** Rejects messages and operator calls before recovery. Returns false for events that are handled anyway. */
+/**
+ * Rejects messages and operator calls that arrive before the registry is loaded. Returns whether it rejected the event.
+ */
 export function rejectBeforeRecovery(state: MasterState, event: MasterEvent, effects: MasterEffect[]): boolean {
   if (event.type === 'MessageReceived') {
     state.counters.plain.dropped_messages++;

@@ -8,8 +8,8 @@ export interface Sums {
   readonly nonRevocable: Map<string, number>;
   readonly revocable: Map<string, number>;
   /**
-   * How many shared volumes were added. They are left out of the sums, because a volume counts only once, however many
-   * tasks use it.
+   * The number of shared volumes. They are kept out of the amounts, which would count a volume once for each of its
+   * tasks.
    */
   shared: number;
 }
@@ -94,7 +94,7 @@ export class RunningSum {
   private readonly scalars: Scalars = new Map();
   /** The ranges, sets and indivisible disks with their reference counts, keyed by their value as text. */
   private readonly others = new Map<string, { readonly lot: Lot; copies: number }>();
-  /** The sum of `others`; null after a change. */
+  /** The cached sum of `others`; null if it must be recomputed. */
   private ofOthers: Resources | null = Resources.EMPTY;
 
   get isEmpty(): boolean {

@@ -7,7 +7,7 @@ import { ancestors, topLevelRole } from '../../resources/role-name.js';
 import { allocatorQuota } from './allocator-quota.js';
 import type { Framework, MasterState } from './state.js';
 
-/** Amounts in thousandths, in the order of the kinds of the tree. */
+/** Resource amounts in thousandths, with one element for each name in `ShareTree.kinds`. */
 export type Amounts = Float64Array;
 
 interface TopRole {
@@ -33,7 +33,10 @@ export class ShareTree {
   /** The cluster's total of each kind; 0 for kinds that are excluded from fair sharing. */
   private readonly totals: Amounts;
 
-  /** `pastUse` is treated as constant: it changes too slowly to matter in a forecast. */
+  /**
+   * `pastUse` has each role's historical usage, which the sorter `usage` adds to its share. It is treated as constant,
+   * since it changes too slowly to matter in a forecast.
+   */
   constructor(
     private readonly state: MasterState,
     private readonly kinds: readonly string[],
@@ -56,7 +59,9 @@ export class ShareTree {
     this.kinds.forEach((name, kind) => (this.totals[kind]! += excluded.includes(name) ? 0 : amounts[kind]!));
   }
 
-  /** The nodes from the top-level role down to `role/.`, the parent of the role's own frameworks. */
+  /**
+   * The nodes on the path to a role's frameworks. For the role `eng/ads`, these are `eng`, `eng/ads` and `eng/ads/.`.
+   */
   pathOf(role: string): readonly number[] {
     const path = [...ancestors(role).reverse(), role, ownNodeOf(role)].map((name) => this.nodeOf(name));
     this.paths[path.at(-1)!] = path;
@@ -165,7 +170,7 @@ export class ShareTree {
   }
 }
 
-/** The name of the node that groups a role's own frameworks. It is a sibling of the role's child roles. */
+/** The name of the virtual node that holds a role's own frameworks. For example, `eng/.` competes with `eng/ads`. */
 function ownNodeOf(role: string): string {
   return `${role}/.`;
 }

@@ -87,11 +87,12 @@ export interface Framework {
   readonly offerState: OfferState<Offer>;
   /** By role: the state for pacing the framework's offers (flow/recipients.ts). Roles with stated demand have none. */
   readonly recipients: Map<string, Recipient>;
-  /** When the framework's latest call arrived, and how many of its calls the rate limit is currently delaying. */
+  /** When the framework's latest call arrived. */
   lastCallMs: number;
+  /** How many of the framework's calls the rate limit is currently delaying. */
   delayedCalls: number;
   /**
-   * When the master next checks whether the framework has stopped answering offers; Infinity: no check is scheduled.
+   * When the master next checks whether the framework has stopped answering offers; Infinity if no check is scheduled.
    */
   silenceAtMs: number;
   readonly inverseOffers: Set<InverseOffer>;
@@ -120,7 +121,7 @@ export interface Agent {
   /** Dynamic reservations and persistent volumes. */
   checkpointed: Resources;
   resourceVersion: string | undefined;
-  /** The users that run tasks in place of root on this agent, in order of preference. */
+  /** The Unix users under which this agent runs tasks that would otherwise run as root, in order of preference. */
   defaultUsers: readonly string[];
   /** Whether the agent's disk is nearly full. The agent is then not offered. */
   hasDiskPressure: boolean;
@@ -145,8 +146,9 @@ export interface Agent {
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations by uuid in hexadecimal. */
   readonly operations: Map<string, FeedbackOperation>;
-  /** Number of consecutive missed pings, and whether the last ping is unanswered. */
+  /** The number of consecutive pings that the agent has missed. */
   pingTimeouts: number;
+  /** Whether the latest ping is still unanswered. */
   pinged: boolean;
   /** The number of unanswered pings on the agent's current connection. */
   openPings: number;
@@ -190,10 +192,11 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The table of offers from the allocation run that made this offer; `row` is the offer's index in that table. The
-   * master uses both to return declined offers in bulk. Null if the master has reduced the offer's resources.
+   * The table of offers in which the allocator returned this offer. It lets the master hand back declined offers in
+   * bulk. Null if the master has trimmed the offer, so that the table no longer matches.
    */
   readonly rows: OfferRows | null;
+  /** The offer's index in `rows`. */
   readonly row: number;
   readonly madeMs: number;
   /** Whether the offer was made to a client with stated demand or a queue. */
@@ -252,13 +255,13 @@ export interface Task extends Listed<Task>, UpdateUuid {
   /** When the task was launched. */
   startedMs: number;
   /**
-   * When the task released its resources; null until then. With 0 as the initial value, V8 would store the field as a
-   * small integer, and migrate all task objects once it holds a timestamp.
+   * When the task released its resources; null until then. Null is used instead of 0 for speed: V8 would lay out the
+   * field as a small integer, and convert all task objects when the first timestamp is stored.
    */
   endedMs: number | null;
   /**
-   * The launch time by the launching master's clock. Set only for a job's task that was recovered from an agent,
-   * because `startedMs` then comes from the agent's clock.
+   * The launch time by the master's clock, for a job's task that an agent has reported. (`startedMs` of such a task
+   * comes from the agent's clock.) Null for all other tasks.
    */
   launchedMs: number | null;
   /** How this master learned of the task. Set to null once the task has been passed to the history. */
@@ -286,13 +289,15 @@ export interface EndedTask {
 
 /** The collection of completed tasks from reregistered agents; see agents/completed-tasks.ts. */
 export interface Reports {
-  /** The agents that have yet to be asked, and the agents that have yet to respond. No agent is in both sets. */
+  /** The agents that have yet to be asked for their completed tasks. */
   readonly unrequested: Set<AgentId>;
+  /** The agents that were asked, and have yet to respond. They are no longer in `unrequested`. */
   readonly requested: Set<AgentId>;
   /** Reported tasks that have not been added to their frameworks' `completedTasks` yet. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
   /**
-   * After a restore from a backup: the reported tasks of jobs, until the job controllers fetch them. Otherwise null.
+   * The completed tasks of jobs that agents have reported, kept until the job controllers fetch them. Null unless the
+   * registry was restored from a backup.
    */
   ofJobs: Task[] | null;
   isTimerSet: boolean;
@@ -348,10 +353,7 @@ export interface MasterState {
   readonly frameworks: Map<FrameworkId, Framework>;
   /** The most recently removed frameworks. The list is bounded, so use `isRemovedFramework` to test for removal. */
   readonly completedFrameworks: Map<FrameworkId, Framework>;
-  /**
-   * The ids of recently removed frameworks. The set is bounded; evicted ids that this master has generated can still be
-   * recognized by their sequence number.
-   */
+  /** The ids of recently removed frameworks. Old ids are evicted, so use `isRemovedFramework` to test for removal. */
   readonly removedFrameworkIds: Set<FrameworkId>;
   /**
    * The registered agents. An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and
@@ -360,8 +362,9 @@ export interface MasterState {
   readonly agents: Map<AgentId, Agent>;
   /** Agents by hostname and port. */
   readonly agentsByAddress: Map<string, Agent>;
-  /** Agents in the registry that have not reregistered since the failover, and their initial number. */
+  /** The agents in the registry that have not reregistered since the failover. */
   readonly recoveredAgents: Map<AgentId, AgentInfo>;
+  /** The number of admitted agents in the registry when this master was elected. */
   recoveredCount: number;
   /** The principals to which the ids of agents belong. */
   readonly agentPrincipals: Map<AgentId, string>;
@@ -382,13 +385,15 @@ export interface MasterState {
   readonly deactivatedAgents: Set<AgentId>;
   /** The draining and drained agents. Each is also in `deactivatedAgents`. */
   readonly draining: Map<AgentId, Draining>;
-  /** Draining agents that may have no tasks left, checked at the end of the event. Empty between events. */
+  /**
+   * Draining agents that may have no tasks left. The set is checked and cleared after each event that the core handles.
+   */
   readonly drainCandidates: Set<Agent>;
   /** Configured weights and quotas; other roles have the defaults. */
   readonly weights: Map<string, number>;
   readonly quotas: Map<string, QuotaEntry>;
   maintenance: Maintenance;
-  /** Whether equal launches may be batched into one message with columns (src/protocol/codec/columns.ts). */
+  /** Whether the launches of equal tasks may be batched into one message (src/protocol/codec/columns.ts). */
   sendsColumns: boolean;
   /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
@@ -413,7 +418,7 @@ export interface MasterState {
   readonly flow: Flow;
   readonly counters: Counters;
   readonly demandChecks: DemandChecks<Framework>;
-  /** Null: preemption is off. */
+  /** The state of preemption; null if preemption is off. */
   readonly preemption: PreemptionState<StateRecords> | null;
   nextStore: number;
   nextFramework: number;
@@ -423,7 +428,7 @@ export interface MasterState {
   readonly removals: Removals;
   /** Whether the timer for the registry's garbage collection is set. */
   isRegistryGcScheduled: boolean;
-  /** When the timer `allocate` fires. `offersAtMs` is the same for the timer `offers`. */
+  /** When the timer for the next allocation run fires. */
   allocateAtMs: number;
   /** When the past use of roles was last stored. */
   usagesStoredMs: number;
@@ -432,17 +437,17 @@ export interface MasterState {
    * write.
    */
   readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
-  /** When released resources are offered without waiting for the batch allocation; Infinity: not scheduled. */
+  /** When an extra allocation run will offer newly released resources; Infinity if no such run is scheduled. */
   reofferAtMs: number;
   /** Time of the last allocation. */
   allocatedMs: number;
+  /** When the timer for offer timeouts fires; Infinity if it is not set. */
   offersAtMs: number;
-  /**
-   * `gapsEndMs` is when the earliest backfill offer expires. `expectEndsAtMs` is when the end times of running tasks
-   * are next estimated.
-   */
+  /** The master's records for the scheduler. */
   readonly scheduled: {
+    /** When the earliest backfill offer expires. */
     gapsEndMs: number;
+    /** When the end times of running tasks are next estimated. */
     expectEndsAtMs: number;
     /** The open offers of the scheduler, by the serial number of their request. No set is empty. */
     readonly offers: Map<number, Set<Offer>>;

@@ -14,12 +14,13 @@ function missingIn({ resources, held }: Room): Resources {
 }
 
 export class Outlook {
-  /** The victims that will end, and the resources that preemptors will take from those victims. */
+  /** The tasks that the running preemptions will kill. */
   readonly released = new Set<Task>();
+  /** The resources that the preemptors have yet to collect, each with the preemptor's role. */
   readonly taken: OfRole[] = [];
   private readonly surplus = new Map<Agent, Resources>();
 
-  /** `killed`: the victims that are being killed. */
+  /** Starts with the victims that are already being killed, whose resources count as released. */
   constructor(killed: readonly Task[]) {
     for (const task of killed) this.release(task);
   }

@@ -21,7 +21,11 @@ export interface MasterRecords {
 
 export type Trigger = 'quota' | 'share' | 'priority';
 
-/** Why a search has failed: too few victims, a loss above `maxLoss`, a failed trial allocation, or protected tasks. */
+/**
+ * Why a search for victims has failed. Killing all possible victims would not free enough (`no victims`), or would
+ * waste too much work (`too costly`). Or the allocator would not offer the freed resources to the preemptor
+ * (`not offered`), or the possible victims are protected.
+ */
 export type Obstacle = 'no victims' | 'too costly' | 'not offered' | Protection;
 
 /** Why a task that could otherwise be a victim is exempt. */
@@ -56,8 +60,8 @@ export interface Room<M extends MasterRecords> {
   /** The victims whose end the room waits for, including those of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * Limits which idle resources the room may take in addition to the resources that its victims release. Null means no
-   * limit, which is the case unless quota or a required GPU model restricts the preemptor.
+   * The resources that were already idle and that the room may take, besides what its victims release. Set only if
+   * quota or a required GPU model puts other idle resources off limits; null means that it may take any.
    */
   readonly allowed: Resources | null;
 }
@@ -83,12 +87,13 @@ export interface Attempts {
   /** The agent at which the next search starts. */
   cursor: number;
   /**
-   * The backoff state after failed searches. `failures` counts the failures; a search that examined only a quarter of
-   * the agents counts as 0.25. `obstacle` is the reason for the latest failure, and `retryMs` is the earliest time of
-   * the next search.
+   * The number of consecutive failed searches, which determines the backoff. A search that examined only a quarter of
+   * the agents counts as 0.25.
    */
   failures: number;
+  /** Why the latest search failed; null if it did not. */
   obstacle: Obstacle | null;
+  /** The earliest time of the next search. */
   retryMs: number;
 }
 
@@ -110,16 +115,16 @@ export interface Inheritance {
   readonly resources: Resources;
   readonly preemptors: readonly string[];
   readonly lostMs: number;
-  /** Whether a task with another name but the same size has already inherited this record. */
+  /**
+   * Whether a task of the same size but with another name was taken to be the relaunch, and got a copy of this record.
+   */
   isShared: boolean;
 }
 
 export interface RoleCounters {
-  /**
-   * The number of the role's tasks that were preempted, and the work that they lost for each resource, such as
-   * cpu-seconds.
-   */
+  /** The number of the role's tasks that were preempted. */
   preempted: number;
+  /** The work that the preempted tasks lost, by resource name, in units such as cpu-seconds. */
   readonly lost: Map<string, number>;
   /** The number of the role's tasks that were offered resources freed by preemption. */
   offered: number;
@@ -134,19 +139,20 @@ export interface PreemptionState<M extends MasterRecords> {
   /** The state of the victim searches, by `searchKeyOf` of their shortages. */
   attempts: ReadonlyMap<string, Attempts>;
   /**
-   * The searches that have failed. They are skipped until a preemption check has examined all shortages, so that they
-   * do not use up the work limit of every check.
+   * The victim searches that have recently failed. They are not repeated until all other waiting requests were
+   * considered, or they could use up the work limit of every preemption check.
    */
   readonly failed: Set<Attempts>;
   /** The preemptions in progress, oldest first. */
   readonly running: Set<Preemption<M>>;
-  /** The tasks that have a notice or are being killed, and the inverse offers for them. */
+  /** The tasks that have a preemption notice, or are being killed. */
   readonly noticed: Set<M['task']>;
+  /** The inverse offers that were sent as preemption notices. */
   readonly inverseOffers: Set<M['inverseOffer']>;
   /** When each task started, and when it last reported a checkpoint. */
   readonly progress: WeakMap<M['task'], { readonly startedMs: number; savedMs: number }>;
   readonly endings: WeakMap<M['task'], Ending<M>>;
-  /** By role: the names of the stated requests, in their order. */
+  /** The names that each framework has given its requests, by role and position. Preemption messages show them. */
   readonly names: WeakMap<M['framework'], Map<string, readonly (string | undefined)[]>>;
   /** The preempted tasks of each framework that have not been relaunched yet, oldest first. */
   readonly inheritances: WeakMap<M['framework'], Inheritance[]>;

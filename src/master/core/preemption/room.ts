@@ -93,9 +93,11 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers the resources of complete rooms to the preemptor. A gang gets its offers only when all its rooms are complete.
- * Other jobs get an offer as soon as one task fits; this is checked for the rooms in `grown`, which have just gained
- * resources. If quota or the agent's state forbids an offer, the room keeps its resources.
+ * Offers the resources that a preemption has collected to the preemptor.
+ *
+ * A gang gets its offers only when all its rooms are complete. Any other job gets an offer as soon as one task fits
+ * into a room that has just gained resources (`grown`). If quota or the agent's state forbids an offer, the room keeps
+ * its resources.
  */
 export function offerRooms(
   state: MasterState,
@@ -127,7 +129,7 @@ export function offerRooms(
   }
 }
 
-/** Offers what a room holds to the requests of a shortage, in their order. */
+/** Offers the resources collected in a room to the waiting requests of `taker`, in scheduling order. */
 function fillRoom(
   state: MasterState,
   preemption: Preemption,
@@ -140,7 +142,7 @@ function fillRoom(
   const hasLayout = (taker.taskClass?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
-    // With a layout, the size of a task depends on the agent, so let the trial decide whether it fits.
+    // A request with a layout may take a whole agent, so its size is not fixed. Let the trial allocation check the fit.
     const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
     if (fitting === 0 || room.held.isEmpty) return;
 
@@ -172,7 +174,10 @@ function allowedIn(
   return isParticular || view.placeOf(id) === null ? 0 : view.allowedOn(id);
 }
 
-/** Offers as much of these parts as a new trial allocation allows, and returns the number of tasks offered. */
+/**
+ * Offers resources that a preemption has collected to the preemptor. A new trial allocation first determines how much
+ * of them it may still get. Returns the number of tasks for which offers were made.
+ */
 function offerParts(
   state: MasterState,
   preemption: Preemption,

@@ -10,7 +10,8 @@ import type { Ledger } from './ledger.js';
 
 export interface Price {
   /**
-   * The highest `victimClass` among the victims. The price with the lower class is cheaper; `cost` only breaks ties.
+   * The highest class among the victims, from 0 (backfilled or revocable) to 2. Victims of a lower class are always
+   * preferred, whatever their `cost`.
    */
   readonly victimClass: number;
   readonly cost: number;

@@ -3,17 +3,17 @@
 export interface PreemptionSettings {
   /** How long a request waits before tasks are preempted for it. */
   readonly waitMs: number;
-  /** The time from the notice (an inverse offer) to the kill; 0: no notice. */
+  /** The time from the notice (an inverse offer) to the kill. With 0, no notice is sent. */
   readonly noticeMs: number;
   /** The time from SIGTERM to SIGKILL, unless the task's kill policy has a shorter one. */
   readonly gracePeriodMs: number;
   /** No task is preempted before it has run this long. */
   readonly minRuntimeMs: number;
-  /** A role below this fraction of its fair share may preempt roles above their fair share; 0: never. */
+  /** A role below this fraction of its fair share may preempt roles above their fair share. 0 turns this rule off. */
   readonly fairShare: number;
   /**
-   * Limits fair-share preemption. Victims may lose at most this multiple of the work that the waiting tasks could have
-   * done while their role was starved.
+   * Limits the work that fair-share preemption may waste. With 1, a task whose role has been starved for 10 minutes may
+   * preempt a task of equal size that had done up to 10 minutes of unsaved work when the starvation began.
    */
   readonly maxLoss: number;
   /**

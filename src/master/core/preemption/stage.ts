@@ -23,7 +23,7 @@ import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
 import { entitlementsOf, lowestPriorities, mayGetRights, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
-/** The fixed cost of a search and its trial allocation, in units of one examined agent or task. */
+/** The fixed cost of a victim search. For the work limit, it counts like examining this many agents or tasks. */
 const WORK_PER_SEARCH = 150;
 
 /** The maximum backoff after failed searches, in check intervals. */
@@ -98,8 +98,9 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
 }
 
 /**
- * The shortages that may preempt now. While a task has a notice left over from a cancelled or shrunken preemption,
- * failed searches are retried without backoff, so that they can reuse the notice before it is withdrawn.
+ * Returns the shortages for which victims should be searched now: they are entitled to preempt, and not in backoff. The
+ * backoff after failed searches is ignored while some task has an unused preemption notice, so that a search can reuse
+ * the notice before it is withdrawn.
  */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;

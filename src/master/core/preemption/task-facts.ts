@@ -72,7 +72,10 @@ export function respiteMs({ settings }: PreemptionState, task: Task): number {
   return formerPreemptors(task).length * settings.waitMs;
 }
 
-/** How long a task must run before it can be preempted; Infinity: never. An invalid label also means never. */
+/**
+ * How long a task must run before it can be preempted. Returns Infinity if its labels forbid preemption, or are
+ * invalid.
+ */
 export function minRuntimeMs({ settings }: PreemptionState, task: Task): number {
   const { minRuntimeMs: least, protectedRoles } = settings;
   if (task.extras.labels === undefined) return least;

@@ -53,7 +53,9 @@ function progressText({ victims, rooms, isKilled, deadlineMs }: Preemption, nowM
   return `${tasks} preempted for it in ${timeLeft(nowMs, deadlineMs)}; the room is held for it`;
 }
 
-/** Where a request waits: its shortage, and the number of tasks ahead of it there. */
+/**
+ * The position of a waiting request: the shortage that it belongs to, and how many of that shortage's tasks are ahead.
+ */
 interface Position {
   readonly shortage: Shortage;
   readonly before: number;
@@ -135,8 +137,8 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // The request may be in no shortage. For stated demand, that means it waits behind earlier requests. For a job, it
-    // means that no agent could run it, so there is nothing to say about preemption.
+    // `position` is null if preemption does not consider this request. A framework's request is then waiting behind its
+    // earlier requests. A job is left out only if no agent could run it, so it needs no line about preemption.
     const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

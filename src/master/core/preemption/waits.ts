@@ -46,9 +46,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // While a preemption runs for a role, keep treating the role as below its guarantee or fair share. That cannot be
-  // checked again until the preemption ends, because the ledger counts the preemptor's tasks twice: as running and as
-  // waiting.
+  // A role keeps counting as starved (below its guarantee or fair share) while a preemption runs for it. Checking again
+  // now would give a wrong result, because the preemptor's tasks count both as running and as waiting.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -68,9 +67,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
 }
 
 /**
- * The entitlements under which a shortage may preempt now, for `tasks` of its tasks or for its whole gang. The
- * entitlements by quota and fair share, whose victims are in other roles, are listed before the entitlement by
- * priority.
+ * Returns the rules under which a shortage may preempt now: quota first, then fair share, then priority. They cover at
+ * most `tasks` waiting tasks, or else the whole gang.
  */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
@@ -125,10 +123,7 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   };
 }
 
-/**
- * How many tasks of a shortage need no preemption because their promised start is near. Preempting would start these
- * tasks at most `waitMs` earlier.
- */
+/** How many tasks of a shortage are promised to start so soon that preempting for them would save at most `waitMs`. */
 export function tasksStartingSoon({ allocator, preemption, nowMs }: MasterState, shortage: Shortage): number {
   const { noticeMs, waitMs } = preemption!.settings;
   return allocator.preemption.tasksStartingBy(shortage, nowMs + noticeMs + waitMs);

@@ -26,7 +26,7 @@ export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
   /**
-   * The task's RUN_TASK message. Nothing has been queued for sending after it, so equal tasks can still be added to it.
+   * The task's RUN_TASK message. It is the last message queued, so equal tasks can join it without changing the order.
    */
   readonly message: RunTask;
 }

@@ -84,7 +84,10 @@ export function launchRefusalOf(state: MasterState, acceptance: Acceptance, task
   return null;
 }
 
-/** Launches a validated task. Returns it as a template for the fast path, or null if it has started an executor. */
+/**
+ * Launches a validated task. Returns the launch as a template for launching equal tasks quickly, or null if the task
+ * has started a new executor.
+ */
 function launchOne(
   state: MasterState,
   acceptance: Acceptance,
@@ -115,7 +118,7 @@ function launchOne(
   return isNew ? null : { given, task: record, message };
 }
 
-/** Adds the user that runs the task in place of root, if the agent has one. */
+/** Tells the agent which Unix user to run the task as, if one of the agent's default users replaces root. */
 function withDefaultUser<M extends MessageOf<'RUN_TASK'> | MessageOf<'RUN_TASK_GROUP'>>(
   state: MasterState,
   { framework, agent }: Acceptance,
@@ -194,8 +197,8 @@ function availableIn({ remaining, shared }: Acceptance): Resources {
 }
 
 /**
- * Subtracts a task's resources from the accepted offers. Each task that uses a shared volume counts as one copy of it.
- * Copies beyond those offered are added to the framework's allocation.
+ * Subtracts a task's resources from the accepted offers. Shared volumes are reference-counted: if three tasks use a
+ * volume that was offered once, two more references are added to the framework's allocation.
  */
 function consume(acceptance: Acceptance, consumed: Resources): void {
   if (!acceptance.shared.isEmpty) {
@@ -227,7 +230,8 @@ function allocatedExecutor(executor: Executor): ExecutorInfo {
   let made = allocatedExecutors.get(executor);
   if (made === undefined) {
     const { info, role } = executor;
-    // Keep the framework's order of resources: the agent reports this list after a restart, and the two are compared.
+    // Keep the resources in the framework's order. The agent reports this ExecutorInfo back when it reregisters, and
+    // later launches on the executor must match it exactly.
     const resources = info.resources?.map((resource) => ({ ...resource, allocationInfo: { role } }));
     made = resources === undefined ? info : { ...info, resources };
     allocatedExecutors.set(executor, made);

@@ -50,8 +50,9 @@ export function masterStatus(state: MasterState, detail: StatusDetail): TaskStat
 }
 
 /**
- * The status of a known task for a reconciliation. For an ended task of a job this is the agent's original status, with
- * time and cause, because the job controller stores the first terminal status that it gets.
+ * Builds the status with which the master answers a reconciliation of a known task. For an ended task of a job, it
+ * repeats the agent's original status. The job controller keeps only the first terminal status that it gets, so that
+ * status must have the real time and cause.
  */
 export function repeatedStatus(state: MasterState, task: Task, taskState: TaskState, message: string): TaskStatus {
   const { id: taskId, framework, agentId, executorId, statuses } = task;

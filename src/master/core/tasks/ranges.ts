@@ -1,6 +1,7 @@
 /**
- * One task can run a range of array indices in sequence (src/protocol/messages/ranges.ts). This module expands it into
- * a virtual task for each index, for lists and the history. A virtual task shows the real task as its executor.
+ * To save overhead, one task can run several indices of a job array in sequence (src/protocol/messages/ranges.ts). Task
+ * lists and the history still show one virtual task for each index, with the real task as its executor. This module
+ * creates those virtual tasks.
  */
 import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
@@ -16,8 +17,8 @@ export function mayBeRange({ framework, statuses }: Task): boolean {
 }
 
 /**
- * Expands a range into one virtual task for each index that has started, in order. Other tasks are returned as they
- * are.
+ * Expands a task that runs several array indices into one virtual task for each index that has started. Other tasks are
+ * returned as they are.
  */
 export function indicesOf(task: Task): Task[] {
   if (!mayBeRange(task)) return [task];
@@ -45,7 +46,10 @@ export function indicesOf(task: Task): Task[] {
   return [...succeeded, Object.assign(named(durationsMs.length), { statuses, startedMs })];
 }
 
-/** The virtual task of the range's current or last index; for an ordinary task, the task itself. */
+/**
+ * For a task that runs several array indices, returns a virtual task for its latest index. Other tasks are returned as
+ * they are.
+ */
 export function runningIndexOf(task: Task): Task {
   return mayBeRange(task) ? indicesOf(task).at(-1)! : task;
 }

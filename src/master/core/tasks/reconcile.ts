@@ -44,7 +44,7 @@ function latestOf(state: MasterState, task: Task): TaskStatus {
   return repeatedStatus(state, task, forwardedState(task), 'Reconciliation: Latest task state');
 }
 
-/** The response for one task; null: no response. */
+/** The status with which to answer the reconciliation of one task; null if the master cannot tell its state yet. */
 function statusOf(
   state: MasterState,
   framework: Framework,

@@ -88,7 +88,8 @@ export function statusUpdate(
   const framework = state.frameworks.get(update.frameworkId);
   const task = findTask(agent, framework, status.taskId);
   if (framework === undefined && isRemovedFramework(state, update.frameworkId)) {
-    // The framework is removed, so it will not acknowledge: without a shutdown the agent would resend forever.
+    // A removed framework never acknowledges, so the agent would resend this update forever. Tell the agent to shut the
+    // framework down.
     toAgent(agent, { type: 'SHUTDOWN_FRAMEWORK', frameworkId: update.frameworkId }, effects);
   }
   if (task !== undefined && status.state === 'TASK_KILLED') status = drainedStatus(state, agent, task, status);
@@ -96,8 +97,8 @@ export function statusUpdate(
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
   if (task !== undefined && status.uuid !== undefined) {
-    // Record the status even if the framework is disconnected. A reconciliation then reports this state, and not a
-    // later one whose status the agent has yet to deliver.
+    // Record the status even if the framework is disconnected. A reconciliation reports the recorded state, and so
+    // never skips ahead of the updates that the agent has yet to deliver.
     awaitAcknowledgement(task, status.state, status.uuid);
   } else if (task !== undefined && isStart(status.state)) task.updateState = status.state;
   if (isForwarded) toFramework(framework, addColumns({ type: 'UPDATE', status }, more), effects);
@@ -108,8 +109,8 @@ export function statusUpdate(
 }
 
 /**
- * Whether a batch of status updates can take the fast path `updateRows`. That requires its first status to be valid,
- * and to need no changes before it is forwarded.
+ * Whether a batch of status updates can be forwarded unchanged, and applied in bulk. The updates share most fields, so
+ * only the first is checked.
  */
 function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
   return (
@@ -156,8 +157,8 @@ function updateRows(
     }
     run.count++;
 
-    // Pass the batch's first status for every task: preemption needs only fields that the whole batch shares. Ignore
-    // the returned status, since preemption rewrites only TASK_KILLED, which never takes this fast path.
+    // Let preemption record the task's progress. The batch's first status stands in for the task's own. `observeStatus`
+    // rewrites only TASK_KILLED, which never gets here, so its result is not needed.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -230,13 +231,15 @@ function takeAcknowledgement(
   return true;
 }
 
-/** Sets the reason, and if needed the state, of a TASK_KILLED that a drain has caused, also one that was cancelled. */
+/**
+ * Marks a TASK_KILLED status as caused by a drain, if it was (even if the drain was cancelled since). If the drain also
+ * marks the agent gone, the state may become TASK_GONE_BY_OPERATOR.
+ */
 function drainedStatus(state: MasterState, agent: Agent, task: Task, status: TaskStatus): TaskStatus {
   const draining = state.draining.get(agent.id);
   const isDrained = draining !== undefined || task.kill?.isOfDrain === true;
   if (!isDrained || status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
-  // Do not change the state if the framework was already sent TASK_KILLED, before the drain or when the agent
-  // reregistered.
+  // If the framework was already sent TASK_KILLED for this task, do not follow it with a different terminal state.
   const mayChange = draining?.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
   const isGone = mayChange && task.framework.capabilities.has('PARTITION_AWARE');
   return { ...status, ...(isGone ? { state: 'TASK_GONE_BY_OPERATOR' } : {}), reason: 'REASON_AGENT_DRAINING' };

@@ -126,9 +126,9 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // Report only new launches to the scheduler, which tracks tasks that start ahead of waiting requests. Skip running
-  // tasks of reregistering agents: they are not new, and reading `master.allocator` for them would end the batching of
-  // new agents (allocator-batches.ts).
+  // Tell the scheduler about new launches, so that it notices when a framework overtakes waiting jobs. Skip running
+  // tasks that reregistering agents report: they are not new, and each allocator call would flush the batch of agents
+  // that are being added.
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
@@ -220,7 +220,8 @@ export function countUpdates(
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state, task.agentId);
   countTerminated(state, framework, next, count);
-  // `status` may be older than the agent's latest state for the task (`next`). It then does not say why the task ended.
+  // Count the reason only if this status is the one that ended the task. The master can learn of the end (`next`) while
+  // the agent is still delivering earlier statuses.
   if (status.state !== next || status.reason === undefined) return;
   for (let i = 0; i < count; i++) countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
 }

@@ -5,7 +5,7 @@
 import { UUID_BYTES } from '../../../protocol/messages/task.js';
 
 export interface UpdateUuid {
-  /** Null: there is no uuid. */
+  /** The first 32 bits of the uuid; null if no uuid is stored. */
   uuidWord0: number | null;
   uuidWord1: number;
   uuidWord2: number;

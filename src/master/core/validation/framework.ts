@@ -16,9 +16,9 @@ const MIN_NORMAL = 2.2250738585072014e-308;
 
 /** The master's rules for frameworks. */
 export interface Admission {
-  /** Mesos' --roles; absent: all roles. */
+  /** The roles that frameworks may use (Mesos' --roles). If this is absent, all roles are allowed. */
   readonly allowedRoles?: ReadonlySet<string> | undefined;
-  /** Mesos' --root_submissions; absent: true. */
+  /** Whether frameworks may run as root (Mesos' --root_submissions). The default is true. */
   readonly rootSubmissions?: boolean | undefined;
   /** Whether a framework with this id was removed. */
   isCompleted(id: string): boolean;

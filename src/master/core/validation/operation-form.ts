@@ -1,8 +1,7 @@
 /**
- * Validates the form of operations: Mesos checks every operation of an ACCEPT before any is performed. The field named
- * by the type must be set, and its resources must be valid. An invalid resource of one task fails the whole LAUNCH
- * (TASK_ERROR with this text). Other operations are dropped with `Operation attempted with invalid resources: ` and
- * this text.
+ * Checks that operations are well-formed: the field for the operation's type is set, and its resources are valid. As in
+ * Mesos, all operations of an ACCEPT are checked before any is performed. One invalid resource in a LAUNCH fails all
+ * its tasks with TASK_ERROR. Other invalid operations are dropped.
  */
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';

@@ -73,7 +73,7 @@ function validateAmounts(amounts: Readonly<Record<string, number>>, kind: 'guara
   return null;
 }
 
-/** Whether the role's usage exceeds its new limits; the caller handles `force`. */
+/** Rejects quota limits that the role's usage already exceeds. The caller skips this check if `force` is set. */
 export function validateConsumption(role: string, consumed: Quantities, limits: Limits): Refusal {
   if (limitsContain(limits, consumed)) return null;
   const more = `this is more than the requested limits '${printQuantities(limits)}'`;
@@ -81,7 +81,7 @@ export function validateConsumption(role: string, consumed: Quantities, limits: 
   return `Invalid QuotaConfig: ${already} (use 'force' flag to bypass this check)`;
 }
 
-/** Whether the sum of the guarantees exceeds the cluster's capacity; the caller handles `force`. */
+/** Rejects guarantees whose sum exceeds the cluster's capacity. The caller skips this check if `force` is set. */
 export function validateCapacity(guarantees: Quantities, capacity: Quantities): Refusal {
   if (containsQuantities(capacity, guarantees)) return null;
   const exceed = `exceed cluster capacity '${printQuantities(capacity)}'`;

@@ -177,8 +177,8 @@ export function validateCreate(volumes: readonly Resource[], context: OperationC
 }
 
 /**
- * New volumes must have unique ids. Mesos misses duplicates of shared volumes: it checks the sum of old and new
- * volumes, in which equal shared volumes merge.
+ * Checks that new volumes have unique ids. This is stricter than Mesos, which overlooks a new shared volume that equals
+ * an existing one.
  */
 function validateNewPersistence(volumes: Resources, existing: Resources): Refusal {
   const refusal = validateUniquePersistence(volumes) ?? validateUniquePersistence(existing);

@@ -153,7 +153,10 @@ export function validateResourceList(resources: ResourceList): Refusal {
   return null;
 }
 
-/** Validates the resources of a task, executor or operation. `allocatedTo` is their default role in error texts. */
+/**
+ * Validates the resources of a task, executor or operation. Error messages show `allocatedTo` as the role of resources
+ * that name none.
+ */
 export function validateUsedResources(resources: ResourceList, allocatedTo?: string): Refusal {
   if (resources === undefined) return null;
   const refusal = validateResourceList(resources);
@@ -287,8 +290,8 @@ export function overlap(parts: readonly Resources[]): boolean {
 }
 
 /**
- * Counts what merges when it is added twice: the numbers in ranges, the items of sets, and the size of each shared
- * volume (once, however many copies there are).
+ * Sums the resources that do not double when they are added twice: the numbers in ranges (such as ports), the items of
+ * sets, and the sizes of shared volumes. `overlap` uses the sum to detect duplicates.
  */
 function countUndivided({ lots }: Resources): number {
   let count = 0;

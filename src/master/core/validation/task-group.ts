@@ -23,7 +23,10 @@ export function completeTaskGroup(tasks: readonly TaskInfo[], executor: Executor
   return tasks.map((task) => (task.executor === undefined ? { ...task, executor } : task));
 }
 
-/** Validates a LAUNCH_GROUP; its tasks must have passed `completeTaskGroup`. `available` as in `validateTask`. */
+/**
+ * Validates a LAUNCH_GROUP against the remaining resources of its offers (`available`). REQUIRES: the tasks have passed
+ * `completeTaskGroup`.
+ */
 export function validateTaskGroup(
   tasks: readonly TaskInfo[],
   executor: ExecutorInfo,

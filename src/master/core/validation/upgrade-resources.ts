@@ -1,7 +1,7 @@
 /**
- * The older format of resources: `role`, with `reservation` if it is dynamic. As in Mesos, operations of frameworks and
- * operators are converted when they arrive, so the rest of the master knows `reservations` only. Invalid resources stay
- * as they are: validation reports them.
+ * Converts resources from Mesos' older reservation format (the fields `role` and `reservation`) to the current one
+ * (`reservations`). As in Mesos, operations are converted when they arrive, so the rest of the master sees only one
+ * format. Invalid resources are left unchanged, for validation to report.
  */
 import type { Fields } from '../../../base/fields.js';
 import { type Resource, resource as resourceSchema } from '../../../protocol/messages/common.js';

@@ -29,7 +29,7 @@ export function validateGrowVolume({ volume, addition }: Grow, context: Context)
   return `Volume ${text} cannot be grown on an agent without RESIZE_VOLUME capability`;
 }
 
-/** Whether the addition can be merged with the disk of the volume: both are the same divisible resource. */
+/** Whether the volume can grow by `addition`: both must be parts of the same divisible disk resource. */
 function canTakeIn(volume: Grow['volume'], addition: Grow['addition']): boolean {
   const ofVolume = toResources([volume]);
   const ofAddition = toResources([addition]);

@@ -134,7 +134,7 @@ export function agentPrinter(state: MasterState, visibility: Visibility): (agent
   };
 }
 
-/** Resources that are unreserved or reserved for visible roles. */
+/** Filters out the resources that are reserved for roles which the viewer may not see. */
 function visible(resources: Resources, visibility: Visibility): Resources {
   if (visibility === null) return resources;
   return resources.filter(({ descriptor: { reservedRole } }) => reservedRole === null || visibility.role(reservedRole));
@@ -167,7 +167,10 @@ function selected<T>(agents: Iterable<T>, { id, text, limit }: AgentSearch, of: 
   return found;
 }
 
-/** Unreachable agents as JSON; the description may be missing if a master before 0.4.0 marked them. */
+/**
+ * Prints the unreachable agents as JSON. Hostname and resources may be missing for an agent that a master before 0.4.0
+ * marked unreachable.
+ */
 export function printUnreachable(state: MasterState, search: AgentSearch = {}, visibility: Visibility = null): Pieces {
   const { unreachableAgents, unreachableInfos } = state;
   const agents = selected(unreachableAgents, search, ([id]) => ({ id, ...unreachableInfos.get(id) }));

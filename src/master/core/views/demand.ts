@@ -24,8 +24,8 @@ export function demandOf(
 }
 
 /**
- * The JSON field `demand`; absent if the framework states none. `label` restricts it to one request. For each request,
- * `waiting` counts the tasks without an offer; the count is 0 while the framework suppresses the role.
+ * Builds the JSON field `demand`, which lists a framework's requests, or only the request named by `label`. The field
+ * is omitted if the framework states no demand. Requests in suppressed roles are shown with no waiting tasks.
  */
 export function demandFields(
   state: MasterState,

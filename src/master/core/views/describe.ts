@@ -1,6 +1,6 @@
 /**
- * Agents, frameworks, executors and tasks in the operator API. Resources of agents and roles have the format of Mesos'
- * endpoints: the older reservation fields beside the newer ones.
+ * Converts agents, frameworks, executors and tasks to messages of the operator API. As in Mesos' endpoints, resources
+ * of agents and roles have both the older and the newer reservation fields.
  */
 import { hostPort } from '../../../base/host-port.js';
 import { withFields } from '../../../base/with-fields.js';
@@ -85,8 +85,8 @@ export function describeInverseOffer(offer: InverseOffer): InverseOfferMessage {
 }
 
 /**
- * A framework with its allocated and offered resources, which the events of the operator API omit. Offers are listed
- * separately.
+ * Describes a framework including its allocated and offered resources, which `describeFramework` omits. The caller adds
+ * the list of offers.
  */
 export function describeFrameworkFully(framework: Framework): OperatorFramework {
   return {

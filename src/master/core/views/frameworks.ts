@@ -132,7 +132,10 @@ export function printOffers(state: MasterState, visibility: Visibility = null): 
   return printWithLists(() => '{}', { offers: printViews(visible, view) });
 }
 
-/** The executors of a framework in chunks, with agent addresses. Command executors are known only to the agents. */
+/**
+ * Prints a framework's executors as JSON chunks, each with its agent's address. The executors that agents create for
+ * plain commands are not listed, since the master does not know them.
+ */
 export function printExecutors(state: MasterState, id: string, visibility: Visibility = null): Generator<string> {
   const frameworks = [...state.frameworks.values()].filter((framework) => framework.id === id);
   const executors = visibleItems(visibility, 'framework', frameworks).flatMap(({ executors: own }) => [...own]);

@@ -6,7 +6,7 @@ import type { OperationRecord } from '../../../protocol/messages/operator-shapes
 import type { MasterState } from '../state.js';
 import { type Visibility, isOperationVisible } from './visibility.js';
 
-/** Operations whose resources are unreserved or reserved for visible roles. */
+/** Lists the operations, except any that involve reservations of roles which the viewer may not see. */
 export function viewOperations(state: MasterState, visibility: Visibility = null): OperationRecord[] {
   const all = [...state.agents.values()].flatMap((agent) => [...agent.operations.values()]);
   const visible = all.filter(({ info }) => isOperationVisible(visibility, info));

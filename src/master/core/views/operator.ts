@@ -47,16 +47,16 @@ export interface ViewList {
   /** Converts the items from index `from` up to `to` into messages of the API. */
   describe(from: number, to: number): object[];
   /**
-   * Returns the lists nested in an item, such as a framework's offers, so that they can be serialized in chunks. Null
-   * if items have no long lists. If it is set, `batch` is 1, and the lists have the protobuf field numbers 1, 2 and so
-   * on.
+   * Returns the long lists inside an item, such as a framework's offers, so that they can be serialized in chunks too.
+   * Null if items have no such lists. Otherwise `batch` must be 1, and the lists must be the item's first protobuf
+   * fields, in order.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }
 
 type Lists = typeof getTasks | typeof getExecutors | typeof getFrameworks | typeof getAgents;
 
-/** A message that consists of lists, or the lists of a larger message. */
+/** The list fields of an operator API message, which are serialized lazily. The message may have other fields too. */
 export interface ViewMessage {
   readonly schema: Lists | typeof operatorFramework;
   readonly lists: readonly ViewList[];
@@ -169,7 +169,10 @@ export function viewStateMessages(
   };
 }
 
-/** A message in v1 JSON: `head`, then the lists; empty lists are omitted, as in Mesos. */
+/**
+ * Prints a message as v1 JSON: first the fields that `head` returns, then the lists. Empty lists are omitted, as in
+ * Mesos.
+ */
 export function* printMessage({ lists }: ViewMessage, head = (): string => '{}'): Generator<string> {
   const filled = lists.filter(({ size }) => size > 0).map((list) => [list.v1Name, list.print()] as const);
   if (filled.length === 0) yield head();

@@ -35,7 +35,7 @@ export function* printNested(items: readonly Pieces[]): Generator<string> {
   }
 }
 
-/** `"name":[…]` for each list, separated by commas. */
+/** Prints each list as a JSON field, `"name":[…]`, with commas between the fields. */
 export function* printFields(lists: Readonly<Record<string, Pieces>>): Generator<string> {
   let separator = '';
   for (const [name, pieces] of Object.entries(lists)) {
@@ -46,7 +46,10 @@ export function* printFields(lists: Readonly<Record<string, Pieces>>): Generator
   }
 }
 
-/** An object with fields followed by lists. `head` returns the fields, such as `{"a":1}` or `{}`. */
+/**
+ * Prints a JSON object in chunks. `head` returns its ordinary fields as JSON, such as `{"a":1}`; the lists are
+ * appended.
+ */
 export function* printWithLists(head: () => string, lists: Readonly<Record<string, Pieces>>): Generator<string> {
   const before = head().slice(0, -1);
   yield before === '{' ? before : `${before},`;

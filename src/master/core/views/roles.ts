@@ -5,7 +5,7 @@ import type { RoleJson } from '../../../protocol/master-responses.js';
 import type { MasterState } from '../state.js';
 import { printViews, printWithLists } from './print.js';
 
-/** /roles in chunks. */
+/** Prints the response of /roles as chunks of JSON. */
 export function* printRoles(state: MasterState, isVisible: (role: string) => boolean = () => true): Generator<string> {
   const names = knownRoles(state).filter(isVisible);
   const usageOf = countUsage(state);

@@ -43,7 +43,7 @@ function stateFields(state: MasterState, visibility: Visibility): JsonObject {
   };
 }
 
-/** /state in chunks. */
+/** Prints the response of /state as chunks of JSON. */
 export function printState(state: MasterState, visibility: Visibility = null): Generator<string> {
   const frameworks = (all: Iterable<Framework>): Generator<string> =>
     printNested(

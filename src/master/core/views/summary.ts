@@ -19,7 +19,10 @@ const SHOWN: readonly TaskState[] = [
   'TASK_UNREACHABLE',
 ];
 
-/** Number of tasks by state, with the ids of the related agents or frameworks. */
+/**
+ * Counts the tasks of one agent or framework by state. `others` lists the agent's frameworks, or the framework's
+ * agents.
+ */
 class Tally {
   /** The number of tasks in each state of `SHOWN`. */
   private readonly counts = SHOWN.map(() => 0);
@@ -60,7 +63,8 @@ export function* printSummary(state: MasterState, visibility: Visibility = null)
       own.add(task);
       ofAgent.add(task);
 
-      // Frameworks are counted in sequence, so checking the last id is enough to list each only once for an agent.
+      // List each framework only once for an agent. Its tasks are visited consecutively, so checking the last id is
+      // enough.
       if (ofAgent.others.at(-1) !== framework.id) {
         ofAgent.others.push(framework.id);
         own.others.push(task.agentId);

@@ -20,7 +20,7 @@ const LISTS = {
   completed: completedIn,
 } as const;
 
-/** All tasks, or only the one with an id. */
+/** Returns the task with the given id, or all tasks if `id` is undefined. */
 function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task[] {
   if (id === undefined) return Array.from(tasks.values(), runningIndexOf);
   const task = tasks.get(rangeTaskOf(id) ?? id) ?? tasks.get(id);
@@ -61,8 +61,9 @@ export interface TaskSearch {
 /** How many tasks are searched before the generator yields. */
 const TASKS_PER_PAUSE = 4096;
 
-/** Maximum length of a status message in a list, and in the response for a single task. */
+/** The maximum length of a status message in a list of tasks. */
 const MESSAGE_LENGTH = 500;
+/** The maximum length of the status message if a single task is requested. */
 const WHOLE_MESSAGE_LENGTH = 64 * 1024;
 
 function viewListed(state: MasterState, task: Task, messageLength: number): Sparse<TaskJson> {

@@ -28,8 +28,9 @@ export function viewTask(task: Task): Sparse<TaskFields> {
 export interface TaskQuery {
   readonly frameworkId?: string;
   readonly taskId?: string;
-  /** Maximum number of tasks (default 100) after an offset (default 0). */
+  /** The maximum number of tasks to return. The default is 100. */
   readonly limit?: number;
+  /** The number of tasks to skip. The default is 0. */
   readonly offset?: number;
   /** The sort order, by the time of each task's first status. The default is latest first. */
   readonly order?: 'asc' | 'des';

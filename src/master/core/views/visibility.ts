@@ -54,7 +54,7 @@ function isResourceVisible(approvals: Approvals, { reservations, role = '*' }: R
   return reservedRole === '*' || approvals.role(reservedRole);
 }
 
-/** Resources that are unreserved or reserved for visible roles. */
+/** Filters out the resources that are reserved for roles which the viewer may not see. */
 export function visibleResources(visibility: Visibility, resources: readonly Resource[]): Resource[] {
   return visibility === null ? [...resources] : resources.filter((resource) => isResourceVisible(visibility, resource));
 }
@@ -68,7 +68,7 @@ export function isOperationVisible(visibility: Visibility, operation: OperationM
   return visibleResources(visibility, all).length === all.length;
 }
 
-/** An agent without resources reserved for invisible roles. */
+/** Removes from an agent's description the resources that are reserved for roles which the viewer may not see. */
 export function visibleAgent(visibility: Visibility, agent: OperatorAgent): OperatorAgent {
   if (visibility === null) return agent;
   const { agentInfo, totalResources = [], allocatedResources = [], offeredResources = [] } = agent;

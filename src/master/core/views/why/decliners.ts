@@ -18,7 +18,7 @@ export function declinersText(
   [role]: readonly string[],
   { nowMs, isVisible, isJob }: Omit<TextContext, 'decliners'>,
 ): string | null {
-  // The framework may have left the role while the generator was suspended.
+  // The master keeps running while an explanation is computed, so the framework may have left the role by now.
   if (role === undefined || !state.frameworks.has(framework.id) || !framework.roles.has(role)) return null;
 
   const before = state.allocator.precedence(framework.id, role);

@@ -47,7 +47,7 @@ export interface WhyContext {
 /** Offers and subscriptions younger than this are described as "just now". */
 const JUST_NOW_MS = 2_000;
 
-/** Obstacles that are hidden if the scheduler gives a more precise cause for a job. */
+/** The generic reasons that `mete why` omits if the scheduler gives a more precise reason why a job waits. */
 const QUEUE_OBSTACLES: ReadonlySet<string> = new Set(['next', 'planned', 'limit']);
 
 /** Explains why a framework waits in the given roles. The generator yields regularly, so that the caller can pause. */
@@ -108,9 +108,9 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // A gang's `near` names an agent attribute, such as `rack`. The allocator reports agents without that attribute as
-  // excluded by constraints, although the user set no such constraint. So prefer the message in `impossible`, which
-  // names the attribute.
+  // A gang can require agents with the same value of an attribute, such as `rack` (`near`). Agents without that
+  // attribute would be reported as "excluded by constraints", although the user set no constraint. So prefer the
+  // message in `impossible`, which names the attribute.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
@@ -125,8 +125,8 @@ export function* explainFramework(
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
-  // The obstacles come from the allocation cycle, which does not know the scheduler's rules. Hide those for which the
-  // scheduler has given a more precise cause.
+  // If the scheduler has said why the job waits, hide the generic reasons from the allocation cycle, which does not
+  // know the scheduler's rules.
   const shown = obstacles.filter(({ reason }) => cause === null || !QUEUE_OBSTACLES.has(reason));
   const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
   if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
@@ -185,8 +185,8 @@ function isNoConstraint({ reason }: Obstacle): boolean {
 }
 
 /**
- * Computes the field `forecast`, which is omitted if the framework has an unanswered offer. `doubt` says why the
- * framework's tasks might not start even when resources are free; if set, it is shown instead of an estimated time.
+ * Forecasts when the framework's next task starts, unless it already has an unanswered offer. `doubt` is a reason why
+ * free resources might not help, such as failing tasks. If it is set, it is shown instead of an estimated time.
  */
 function* forecastOf(
   { state, nowMs }: WhyContext,
@@ -206,7 +206,8 @@ function* forecastOf(
 
   if (forecast === null) return {};
 
-  // A forecast counts offered resources as free. It does not know how long other frameworks keep those offers.
+  // The forecast treats offered resources as free. If other frameworks sit on such offers, do not predict an immediate
+  // start.
   const isHeld = obstacles.some(
     ({ reason, firstMs }) => reason === 'offered' && nowMs - (firstMs ?? nowMs) > JUST_NOW_MS,
   );
@@ -257,7 +258,7 @@ function standstillOf(
   return ['paused', `waits because offers are paused after the failover: ${missing} not reregistered yet`];
 }
 
-/** After a failover, tasks of the framework are unknown until their agents have reregistered. */
+/** Adds a note if agents have yet to reregister after a failover, since their tasks are missing from the lists. */
 function missingTasks({ recoveredAgents: { size } }: MasterState): ReasonJson[] {
   if (size === 0) return [];
   const [agents, where] = size === 1 ? ['1 agent has', 'it'] : [`${size} agents have`, 'them'];
@@ -319,9 +320,11 @@ function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, tex
   return `needs ${amountText(...missing)}: ${obstacleText(barrier, texts)}`;
 }
 
-/** Clients with a higher priority or a smaller share, which are offered free resources first. */
+/**
+ * Describes the roles and frameworks that get free resources first, because of a higher priority or a smaller share.
+ */
 function fairness({ state, visibility }: WhyContext, framework: Framework, [role]: readonly string[]): ReasonJson[] {
-  // The framework may have left the role while the generator was suspended.
+  // The master keeps running while an explanation is computed, so the framework may have left the role by now.
   if (role === undefined || !state.frameworks.has(framework.id) || !framework.roles.has(role)) return [];
   const { roles, frameworks } = state.allocator.precedence(framework.id, role);
   const reasons: ReasonJson[] = [];

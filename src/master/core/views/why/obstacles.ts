@@ -89,8 +89,8 @@ export class ObstacleCount {
     private readonly state: MasterState,
     private readonly framework: Framework,
     /**
-     * The amounts with which an agent's free resources are compared: what the waiting task needs if `isNeed` is true,
-     * and otherwise the cluster's total resources.
+     * The yardstick for ranking agents by their free resources. It is the size of the waiting task if that is known
+     * (`isNeed`), and otherwise the cluster's total resources.
      */
     private readonly measure: ReadonlyMap<string, number>,
     private readonly isNeed: boolean,

@@ -29,15 +29,19 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
 }
 
 /**
- * Explains why offers that other frameworks have held since `sinceMs` have not become optimistic. Null if no framework
- * is gathering offers, or if the offers are still within their normal exclusive time.
+ * Explains why another framework can keep offers to itself beyond the normal exclusive time: it is gathering resources
+ * up to its fair share. Returns null if no framework is gathering, or if the offers (made at `sinceMs`) are still
+ * recent.
  */
 export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: number): string | null {
   if (optimistic.gathered.size === 0 || nowMs - sinceMs <= EXCLUSIVE_MS) return null;
   return 'a framework may gather offers until it has its fair share; --offer-timeout of the master ends all offers';
 }
 
-/** Explains the offer filters that the master has added for rotations, and the pacing that applies once they end. */
+/**
+ * Explains why a framework is not offered agents that it has declined, although it set no offer filter: the master
+ * offers them to other frameworks first. Also mentions any rate limit on the framework's offers.
+ */
 export function skipReasons({ offerHistory, recipients }: Framework, pacing: Pacing | null): ReasonJson[] {
   if (offerHistory.refuseMs !== 0 || [...recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];
 

@@ -14,12 +14,13 @@ interface Context {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
-  /** The id of the request to explain; absent: the first in scheduling order. */
+  /** The id of the request to explain. The default is the first request in scheduling order. */
   readonly request?: string | undefined;
 }
 
-/** Maximum number of frameworks in the text, and of agents in the list. */
+/** The maximum number of frameworks that an explanation names. */
 const MAX_FRAMEWORKS = 3;
+/** The maximum number of agents that an explanation lists. */
 const MAX_AGENTS = 10;
 
 /**
@@ -33,7 +34,7 @@ export function* planOf(
 ): Generator<'', PlanJson | null> {
   const { state } = context;
   for (const role of roles) {
-    // The framework may have left the role while the generator was suspended.
+    // The master keeps running while an explanation is computed, so the framework may have left the role by now.
     if (!state.frameworks.has(framework.id) || !framework.roles.has(role)) continue;
     const { requests } = state.allocator.queue.demand({ frameworkId: framework.id, role }, context.request);
     const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request), '' as const);

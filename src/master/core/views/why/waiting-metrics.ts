@@ -18,7 +18,7 @@ interface Waiting {
   readonly sinceMs: number;
 }
 
-/** Yields groups of metrics, as `viewMetrics`; the caller may pause after each. */
+/** Yields the metrics on waiting frameworks. It yields empty groups while it works, so that the caller can pause. */
 export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Record<string, number>> {
   const counts = new Map<string, number>();
   const add = ({ role }: Waiting, reason: Reason): void => {
