@@ -86,11 +86,11 @@ export class SteeringCalls {
     client.overdraft = overdraft;
   }
 
-  /** Among equal shares, the client with fewer grants comes first. So a large event would put it last for long. */
-  countAsOneGrant(client: Client, grants: number): void {
+  /** Changes a client's count of grants. Among equal shares, the client with fewer grants comes first. */
+  addGrants(client: Client, grants: number): void {
     const { program, encoding } = this.currentState();
     if (this.nothing.length !== encoding.kinds) this.nothing = new Float64Array(encoding.kinds);
-    program.hold(client.index, 1 - grants, 1, this.nothing, this.nothing);
+    program.hold(client.index, grants, 1, this.nothing, this.nothing);
   }
 
   partOfCpus(cpusMilli: number): number {

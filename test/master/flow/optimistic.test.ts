@@ -343,3 +343,17 @@ for (const [kind, delayMs, tasks] of [
     assert.deepEqual([silent.tasks.size, quick.tasks.size], tasks);
   });
 }
+
+test('a framework that has revived waits for one new holder, not for each in turn', () => {
+  const world = new RespondingWorld();
+  world.agent();
+  const worker = world.framework();
+  world.settle();
+  decline(worker.send({ type: 'SUPPRESS' }), worker.offers(), 0);
+
+  for (let n = 0; n < 5; n++) world.framework();
+  world.advance(2000);
+  worker.send({ type: 'REVIVE' });
+  world.advance(8100);
+  assert.equal(worker.offers().length, 1);
+});

@@ -311,3 +311,31 @@ test('a limited event also has agents with GPUs, unless the latest task of the f
   });
   assert.deepEqual(counts, [1, 3, 0]);
 });
+
+test('a used offer earns another event, even if the client has overdrawn its bucket', () => {
+  const world = cluster(20, { offerBudget: 16 });
+  const peer = world.framework();
+  world.settle();
+  const [first, ...others] = peer.offers();
+  decline(peer, others, 0);
+
+  const { bucket } = world.state.frameworks.get(peer.id).recipients.get('*');
+  world.state.flow.budget.set(bucket, world.nowMs, -16);
+  for (let n = 0; n < 20; n++) world.agent();
+  peer.launch(first, task('t', first));
+  world.advance(50);
+  assert.equal(peer.offers().length, 8);
+});
+
+test('pools do not save their initial tokens until the offers of the others become optimistic', () => {
+  const world = cluster(600, { offerBudget: 100 });
+  const pools = Array.from({ length: 5 }, () => world.framework());
+  const offered = () => pools.flatMap((pool) => pool.offers()).length;
+  world.advance(9000);
+  assert.equal(offered(), 600);
+
+  // Full buckets, their overdrafts, and the income of three seconds.
+  world.advance(4000);
+  const count = offered();
+  assert.ok(count > 0 && count <= 100 + 100 + 150, `${count} offers`);
+});

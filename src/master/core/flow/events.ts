@@ -73,7 +73,9 @@ export class Events {
     for (const [recipient, { allowed, offered, paid }] of this.byRecipient) {
       const { bucket, client } = recipient;
       flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + paid);
-      if (offered > 1) steering.countAsOneGrant(client, offered);
+
+      // Count the OFFERS event as one grant, or a large event would put its client last among equal shares for long.
+      if (offered > 1) steering.addGrants(client, 1 - offered);
 
       if (offered === 0 || offered < allowed) {
         transition(state, recipient, 'changed');

@@ -7,6 +7,9 @@ import { leastFirstEvent } from './whole-events.js';
 /** A new client starts with at least this many seconds of tokens, or with one token per agent if that is fewer. */
 const SUBSCRIBE_SECONDS = 10;
 
+/** A client loses its initial tokens if it keeps an offer this long: well before the offer becomes optimistic. */
+const KEPT_MS = 5000;
+
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
   return active && !usesQueue && roles.has(role) && !suppressedRoles.has(role) && !demandRoles.has(role);
 }
@@ -122,4 +125,18 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 
   flow.opened.add(recipient);
   transition(state, recipient, 'revived');
+}
+
+/**
+ * Ends the slow start of a client that has been offered all available agents. A client that keeps these offers also
+ * loses the tokens left from its SUBSCRIBE. Otherwise each of several pools would later get the whole cluster in one
+ * burst, when the offers of the other pools become optimistic.
+ */
+export function noteSeenAll({ flow: { budget }, frameworks, nowMs }: MasterState, recipient: Recipient): void {
+  const { bucket, hasRevived, frameworkId } = recipient;
+  recipient.maxEvent = Infinity;
+  if (hasRevived || bucket.tokens <= budget.depth) return;
+
+  const [oldest] = frameworks.get(frameworkId)!.offers;
+  if (oldest !== undefined && nowMs >= oldest.madeMs + KEPT_MS) budget.set(bucket, nowMs, budget.depth);
 }

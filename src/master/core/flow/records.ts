@@ -124,6 +124,8 @@ export interface Flow {
   statedCpusMilli: number;
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
+  /** Whether a framework has been found to keep offers since freed agents were last offered. */
+  hasNewHolder: boolean;
   /** The declines since the latest cycle. */
   declines: Decline[];
   readonly rotations: Map<AgentId, Rotation>;
@@ -167,6 +169,7 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
     stating: new Set(),
     statedCpusMilli: 0,
     freed: new Set(),
+    hasNewHolder: false,
     declines: [],
     rotations: new Map(),
     tickMs: startMs,

@@ -85,10 +85,10 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
   const { framework, role, agentId } = offer;
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
-    // Reward the use of an offer with enough tokens for another OFFERS event. The offer has cost one token, so a reward
-    // of at least two is always a net gain.
+    // A client that uses an offer earns another OFFERS event, so any debt is cancelled first. The offer has cost one
+    // token, so a reward of at least two is always a net gain.
     const { budget } = flow;
-    const tokens = budget.tokensOf(recipient.bucket, nowMs) + Math.max(budget.leastEvent, 2);
+    const tokens = Math.max(0, budget.tokensOf(recipient.bucket, nowMs)) + Math.max(budget.leastEvent, 2);
     budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
 
     const { history, isLate } = recipient;

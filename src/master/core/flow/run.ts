@@ -9,9 +9,13 @@ import type { MasterState } from '../state.js';
 import { offerToProtected, protectAwaited } from './awaited.js';
 import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
 import { Events } from './events.js';
+import { noteSeenAll } from './recipients.js';
 import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
+
+/** More grants than a client ever gets, and few enough that sums over all clients stay exact. */
+const HEAD_START = 2 ** 32;
 
 /**
  * Runs the allocator with offer pacing, and returns its offers. `isBatch` forces a cycle over all agents, even if the
@@ -60,10 +64,7 @@ function fireTimeouts(state: MasterState): Recipient | null {
 function tick(state: MasterState): void {
   const { flow, nowMs } = state;
   for (const recipient of flow.recipients.values()) {
-    // A client that has stayed `open` was offered all available agents without reaching its maximum event size, so that
-    // maximum is no longer needed.
-    const isSated = recipient.state === 'open' && !flow.opened.has(recipient);
-    if (isSated) recipient.maxEvent = Infinity;
+    if (recipient.state === 'open' && !flow.opened.has(recipient)) noteSeenAll(state, recipient);
 
     transition(state, recipient, 'changed');
     pauseIfSplit(state, recipient);
@@ -160,7 +161,14 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
     return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
   });
   const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
+
+  // A new framework that keeps offers locks its agents for 10 s. When that time ends, busy clients come first among
+  // equal shares. Otherwise they would wait 10 s for each further new framework, since those have had fewer grants.
+  const preferred = flow.hasNewHolder ? flow.takers : [];
+  for (const { client } of preferred) steering.addGrants(client, -HEAD_START);
   steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
+  for (const { client } of preferred) steering.addGrants(client, HEAD_START);
+  flow.hasNewHolder = false;
 
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered > allowed) events.allow(recipient, flow.budget.leastEvent);

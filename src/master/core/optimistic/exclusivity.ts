@@ -65,8 +65,12 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
  * If this offer has been unanswered for `EXCLUSIVE_MS`, records that its framework hoards offers. Offers that are too
  * small for the framework's tasks do not count, since many simple frameworks never answer them.
  */
-export function noteAge({ nowMs }: MasterState, offer: Offer): void {
-  if (nowMs >= offer.madeMs + EXCLUSIVE_MS && fitsTask(offer)) offer.framework.offerState.keptMs = nowMs;
+export function noteAge({ flow, nowMs }: MasterState, offer: Offer): void {
+  if (nowMs < offer.madeMs + EXCLUSIVE_MS || !fitsTask(offer)) return;
+
+  const { offerState } = offer.framework;
+  if (offerState.keptMs === null) flow.hasNewHolder = true;
+  offerState.keptMs = nowMs;
 }
 
 /**
