@@ -13,7 +13,10 @@ import { type Recipient, wantsMore } from './records.js';
 /** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
 const OVERTAKEN_PART = 1 / 8;
 
-/** Before a cycle: allows further offers to the awaited clients that would fall behind, and returns these clients. */
+/**
+ * Call this before a cycle. Finds the clients that have yet to answer their offers and would fall behind quicker
+ * clients, allows them further offers, and returns them.
+ */
 export function protectAwaited(state: MasterState, events: Events): Recipient[] {
   const { flow, agents, allocator, nowMs } = state;
   const statedPart = allocator.steering.partOfCpus(flow.statedCpusMilli);
@@ -58,8 +61,8 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
 }
 
 /**
- * Offers the agents that have room for a task, and then closes the events of the protected clients. Otherwise these
- * events would fill up with the spare memory that quicker clients have declined.
+ * Offers the agents that have both cpus and memory free, and then withdraws the extra offers that slow clients were
+ * allowed. Otherwise these clients would be sent the spare memory that quicker clients have declined.
  */
 export function offerToProtected(
   state: MasterState,

@@ -13,12 +13,12 @@ const BASE_RATE = 1000;
 export interface Bucket {
   /** How many offers the client can pay for. Negative if the client has received offers on credit (an overdraft). */
   tokens: number;
-  /** The budget's counter when `tokens` was last updated. */
+  /** The value of `Budget.counter` when `tokens` was last updated. The bucket has earned the difference since. */
   refilledAt: number;
 }
 
 export class Budget {
-  /** The fixed part of the budget, in offers a second; Infinity: no limit. */
+  /** The fixed part of the budget, in offers per second; Infinity if offers are not limited. */
   readonly base: number;
   /**
    * The total budget, in offers per second. By default it is `base`, plus enough for one OFFERS event per client in
@@ -46,7 +46,7 @@ export class Budget {
   private counter = 0;
   private counterMs = 0;
 
-  /** `explicit`: the value of `--offer-budget`, if it is set. */
+  /** `explicit` is the value of `--offer-budget`, if that is set. */
   constructor(
     private readonly explicit: number | undefined,
     private readonly firstOffers: number,

@@ -109,8 +109,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // Request an allocation cycle now, since the client may need more offers. The exception is an idle client that
-    // leaves the state `holding`, and whose last OFFERS event was below the maximum size.
+    // Request an allocation cycle now, since the client may need more offers. That is needless for an idle client that
+    // had been sitting on offers, unless its last OFFERS event was cut off at the maximum size.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {

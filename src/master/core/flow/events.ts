@@ -9,8 +9,9 @@ import { eventLimit, transition } from './client-state.js';
 import type { Recipient } from './records.js';
 
 interface OffersEvent {
-  /** The maximum and the current number of offers in the event. */
+  /** The maximum number of offers in this OFFERS event. */
   allowed: number;
+  /** The number of offers in this OFFERS event so far. */
   offered: number;
   /** How many of the offers are charged to the budget for whole events, and not to the client's bucket. */
   paid: number;
@@ -50,7 +51,7 @@ export class Events {
     this.state.allocator.steering.setLimits(recipient.client, Math.max(0, size - event.offered), 0);
   }
 
-  /** Offers these agents (null: all) in the order of the sorters. */
+  /** Offers these agents to the clients in fair-share order. Null stands for all agents. */
   visit(cycle: SteeredCycle, agents: AgentSet | null, allowsOverdraft = false): void {
     const firstRow = cycle.offers.count;
     cycle.visit(agents, allowsOverdraft);

@@ -4,7 +4,7 @@ import { transition } from './client-state.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
-/** A new client starts with at least this many seconds of tokens, or with one token per agent if that is fewer. */
+/** A new client starts with at least the tokens that it would earn in this many seconds, up to one for each agent. */
 const SUBSCRIBE_SECONDS = 10;
 
 /** A client loses its initial tokens if it keeps an offer this long: well before the offer becomes optimistic. */

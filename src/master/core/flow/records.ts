@@ -18,11 +18,9 @@ export interface OfferHistory {
   declinesPromptly: boolean;
   /** The duration of the offer filter in the framework's latest decline; null if it has never declined. */
   refuseMs: number | null;
-  /**
-   * `smallestTask` has the smallest amount of each resource among the framework's tasks. `latestTask` has the resources
-   * of its most recent task. Both are null before the first launch.
-   */
+  /** The smallest amount of each resource among the framework's tasks; null before its first launch. */
   smallestTask: Quantities | null;
+  /** The resources of the framework's most recent task; null before its first launch. */
   latestTask: Resources | null;
   /**
    * How many offers the framework has used since its latest REVIVE. Counted only for frameworks that collect several
@@ -42,8 +40,8 @@ export interface Recipient {
   state: 'open' | 'awaiting' | 'throttled' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;
   /**
-   * The maximum number of offers in an event. After a REVIVE it starts small, and grows to Infinity, as in TCP's slow
-   * start.
+   * The maximum number of offers in an OFFERS event. After a REVIVE it starts small, and grows to Infinity, as in TCP's
+   * slow start.
    */
   maxEvent: number;
   /**
@@ -72,15 +70,17 @@ export interface Recipient {
 
 /** Tracks how far a client's whole events have advanced through the cluster's agents (whole-events.ts). */
 export interface Sweep {
-  /** The agent number at which the next whole event starts, and the time of the last whole event. */
+  /** The number of the agent at which the client's next whole event starts. */
   cursor: number;
+  /** When the client last got a whole event. */
   sweptMs: number;
   /** Whether the last whole event was smaller than allowed, so that the client has seen all free agents. */
   hasSeenAll: boolean;
   /** When the filter of the client's latest decline ends. */
   refusesUntilMs: number;
-  /** When the client's latest pause began, and the minimum time until its next pause. */
+  /** When the client's offers were last paused to let its offer filters expire. */
   pausedMs: number;
+  /** The minimum time from that pause to the next. */
   backoffMs: number;
 }
 
@@ -95,7 +95,7 @@ export interface Decline {
   untilMs: number;
 }
 
-/** The clients that have declined an agent, and skip it for now (rotations.ts). */
+/** The clients that have declined an agent, and are not offered it again until the others were (rotations.ts). */
 export type Rotation = Map<Recipient, Decline>;
 
 export interface Flow {
@@ -116,11 +116,9 @@ export interface Flow {
    * the cluster's cpus that was unused when the event was sent.
    */
   readonly awaited: Map<Recipient, number>;
-  /**
-   * The active frameworks with stated demand or a queue. `statedCpusMilli` sums the cpus that they have requested since
-   * the latest allocation cycle.
-   */
+  /** The active frameworks with stated demand or a queue. */
   readonly stating: Set<FrameworkId>;
+  /** The cpus that frameworks have requested in demands and queues since the latest allocation cycle. */
   statedCpusMilli: number;
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;

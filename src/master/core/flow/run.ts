@@ -82,7 +82,8 @@ function direct(
   const { flow } = state;
   const isPaced = flow.first !== Infinity && flow.recipients.size > 0;
 
-  // Visit all agents (null), not just those that triggered the cycle, so that each event is as complete as possible.
+  // Visit all agents (null), not just those that triggered the cycle, so that each OFFERS event is as complete as
+  // possible.
   const agents = isPaced && flow.passesOn ? null : cycle.candidates;
 
   if (isPaced) {
@@ -118,7 +119,7 @@ function liftLimits({ flow, agents }: MasterState, events: Events): void {
   }
 }
 
-/** Offers the agents with volumes or reservations of the client's role, even if its event is already full. */
+/** Offers the agents with volumes or reservations of the client's role, even if its OFFERS event is already full. */
 function offerReserved({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const reserved = allocator.steering.reservedFor(recipient.client.role.name);
   if (reserved.length === 0) return;
@@ -184,8 +185,8 @@ function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): vo
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // The engine may wrongly consider the event full (`room` is 0): if both stages grant resources of the same agent,
-    // it counts two offers, although the client gets one.
+    // The engine may wrongly think that the client has reached its grant limit. If both stages grant resources of the
+    // same agent, it counts two grants, although the client gets one offer.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

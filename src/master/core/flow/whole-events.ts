@@ -15,11 +15,9 @@ const WHOLE_EVENT = 1000;
 /** To build a whole event, agents are visited in chunks of this size. */
 const STRETCH = 250;
 
-/**
- * How long a client gets no whole event after it has subscribed (its first OFFERS event is large anyway), and after it
- * has used an offer.
- */
+/** A client gets no whole event for this long after it has subscribed, since its first OFFERS event is large anyway. */
 const AFTER_SUBSCRIBE_MS = 16_000;
+/** A client gets no whole event for this long after it has used an offer. */
 const AFTER_USE_MS = 8000;
 
 const MAX_PAUSE_MS = 10_000;

@@ -14,7 +14,10 @@ import { EXCLUSIVE_MS, type Gathering } from './records.js';
 const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
-/** Gathering that restarts after a backoff ends after this time plus `extraHoldMs`, even below the fair share. */
+/**
+ * When a client resumes gathering after a backoff, it must stop after this time, even if it is still below its fair
+ * share. Slow frameworks get more time (`extraHoldMs`).
+ */
 const ATTEMPT_MS = 60_000;
 
 function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): Gathering | undefined {
@@ -38,12 +41,12 @@ export function needsReview(state: MasterState, offer: Offer): boolean {
  */
 export function gather(state: MasterState, offer: Offer): boolean {
   const gathering = gatheringOf(state, offer);
-  if (gathering === undefined || gathering.roomMilli <= 0) return false;
+  if (gathering === undefined || gathering.leftMilli <= 0) return false;
 
   const amount = offer.resources.get(gathering.resource);
-  if (amount === 0 || amount > gathering.roomMilli + gathering.slackMilli) return false;
+  if (amount === 0 || amount > gathering.leftMilli + gathering.slackMilli) return false;
 
-  gathering.roomMilli -= amount;
+  gathering.leftMilli -= amount;
   return true;
 }
 
@@ -97,14 +100,14 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   // A client whose optimistic offers already cover what it lacks of its fair share need not gather more,
   // unless it is so slow that others may take them before it responds.
   const isCovered = optimisticMilli >= lackingMilli && extraMs === 0;
-  const roomMilli = nowMs >= fromMs && !isCovered ? lackingMilli : 0;
+  const leftMilli = nowMs >= fromMs && !isCovered ? lackingMilli : 0;
   const slackMilli = ownMilli - lackingMilli;
   optimistic.gatherings.set(recipient, {
     fromMs,
     stoppedMs,
     backoffMs,
     resource,
-    roomMilli,
+    leftMilli,
     slackMilli,
     reviewedMs: nowMs,
   });
@@ -117,9 +120,11 @@ export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistor
 }
 
 /**
- * The additional time for which a slow framework may gather: its response time, if that is always 10 to 60 s. Until it
- * has tried to launch a task, it gets that time only in repeated attempts. A framework that has never responded may be
- * slow or idle, so it gathers until it responds, or until one of its offers is a minute old.
+ * How much longer than usual a slow framework may keep gathered offers.
+ *
+ * A framework whose quickest answer took 10 to 60 s gets that time. One that has never answered gets unlimited time,
+ * until its oldest offer is a minute old. A framework that has never tried to launch a task gets no extra time in its
+ * first attempt.
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
   const { offerState, offerHistory, offers, optimisticOffers } = framework;

@@ -13,17 +13,13 @@ export type AmountsByRole = Map<string, Map<string, number>>;
 
 /** What the master tracks about one framework's unanswered offers, and about how quickly the framework answers. */
 export interface OfferState<Offer> {
-  /**
-   * `exclusive` sums the resources in the framework's exclusive offers. `outsideQuota` is the reserved or revocable
-   * part of that sum.
-   */
+  /** The summed resources of the framework's exclusive offers. */
   readonly exclusive: AmountsByRole;
+  /** The reserved or revocable part of `exclusive`. */
   readonly outsideQuota: AmountsByRole;
-  /**
-   * `optimistic` sums the resources in the framework's optimistic offers. `underQuota` is the unreserved, non-revocable
-   * part of that sum, to which quotas apply.
-   */
+  /** The summed resources of the framework's optimistic offers. */
   readonly optimistic: AmountsByRole;
+  /** The unreserved, non-revocable part of `optimistic`, to which quotas apply. */
   readonly underQuota: AmountsByRole;
   /** When the framework last held a usable offer beyond the exclusive time; null if it is not known to keep offers. */
   keptMs: number | null;
@@ -31,7 +27,10 @@ export interface OfferState<Offer> {
   quickestMs: number;
   /** Whether the framework has ever tried to launch tasks on offers that were no longer valid. */
   hasLostLaunch: boolean;
-  /** When the master next checks whether the framework's exclusive offers should become optimistic; Infinity: never. */
+  /**
+   * When the master next checks whether the framework's exclusive offers should become optimistic; Infinity if no check
+   * is scheduled.
+   */
   checkMs: number;
   /** The framework's waiting ACCEPT calls, and an index of them by task id. */
   readonly accepts: Set<WaitingAccept<Offer>>;
@@ -54,17 +53,18 @@ export interface WaitingAccept<Offer> {
 export interface Gathering {
   /** The earliest time at which the client may gather. */
   fromMs: number;
-  /** When the client last had to stop gathering, and the backoff; the backoff is 0 after a launch or REVIVE. */
+  /** When the client last had to stop gathering. */
   stoppedMs: number;
+  /** How long the client must wait before it gathers again; 0 after a launch or REVIVE. */
   backoffMs: number;
   /**
-   * `resource` names the resource, such as `cpus`, in which the client's fair share is measured. `roomMilli` is how
+   * `resource` names the resource, such as `cpus`, in which the client's fair share is measured. `leftMilli` is how
    * much more of that resource the client may keep in exclusive offers.
    */
   resource: string;
-  roomMilli: number;
+  leftMilli: number;
   /**
-   * By how much the last gathered offer may exceed `roomMilli`. Negative if part of `roomMilli` should first go to
+   * By how much the last gathered offer may exceed `leftMilli`. Negative if part of `leftMilli` should first go to
    * waiting clients with smaller shares.
    */
   slackMilli: number;
@@ -77,11 +77,9 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly offers: Map<OfferId, Offer>;
   /** The frameworks that have optimistic offers. */
   readonly holders: Set<Framework>;
-  /**
-   * `gathered` has the offers that would have become optimistic, but stay exclusive because their clients are
-   * gathering. `gatherings` has each client's gathering state.
-   */
+  /** The offers that would have become optimistic, but stay exclusive because their clients are gathering. */
   readonly gathered: Set<Offer>;
+  /** The gathering state of each client. */
   readonly gatherings: WeakMap<Recipient, Gathering>;
   /** When each framework's offers are next checked for their age. An item is stale if it differs from `checkMs`. */
   readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
@@ -91,15 +89,15 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
   readonly changedAgents: Set<Agent>;
-  /** Whether the current input has removed an exclusive offer, and whether optimistic offers may now exceed a quota. */
+  /** Whether an exclusive offer was removed since the waiting ACCEPT calls were last retried. */
   isAnyAnswered: boolean;
+  /** Whether the optimistic offers must be checked against the quotas again. */
   mayExceedQuota: boolean;
-  /**
-   * `timerMs` is when the timer `optimistic` fires. `reviewMs` and `nextReviewMs` are the times of the last and the
-   * next periodic review of optimistic and gathered offers.
-   */
+  /** When the timer `optimistic` fires. */
   timerMs: number;
+  /** When the optimistic and gathered offers were last reviewed. */
   reviewMs: number;
+  /** When the next periodic review is due. */
   nextReviewMs: number;
   /** Whether the timer was postponed because the master had stalled. */
   isPostponed: boolean;
