@@ -144,13 +144,13 @@ export class SteeringCalls {
     return this.named;
   }
 
-  /** Those of these agents that exist, and have more than leftovers. */
-  usableAmong(ids: Iterable<string>): AgentSet {
+  /** Those of these agents that exist, and whose free resources are usable: by default, more than leftovers. */
+  usableAmong(ids: Iterable<string>, isEnough: (free: Resources) => boolean = isUsable): AgentSet {
     const { agents } = this.currentState();
     this.named.clear();
     for (const id of ids) {
       const index = agents.indexOf(id);
-      if (index >= 0 && isUsable(agents.availableOf(index))) this.named.add(index);
+      if (index >= 0 && isEnough(agents.availableOf(index))) this.named.add(index);
     }
     return this.named;
   }

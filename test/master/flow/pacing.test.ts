@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printWhy } from '../../../src/master/core/views/index.js';
+import { resourcesFromMessages } from '../../../src/resources/message-form.js';
+import { parseResources } from '../../../src/resources/parse-text.js';
 import { task } from '../harness.js';
 import { decline, RespondingWorld } from './responders.js';
 
@@ -339,3 +341,34 @@ test('pools do not save their initial tokens until the offers of the others beco
   const count = offered();
   assert.ok(count > 0 && count <= 100 + 100 + 150, `${count} offers`);
 });
+
+const SCARCE = [
+  ['few agents have a GPU', 'cpus:32;mem:4096;gpus:1', 400, 'cpus:1;mem:64;gpus:1'],
+  ['all agents have a GPU', 'cpus:32;mem:4096;gpus:1', 0, 'cpus:1;mem:64;gpus:1'],
+  ['tasks leave most cpus of an agent', 'cpus:32;mem:4096', 0, 'cpus:1;mem:3000'],
+] as const;
+
+for (const [what, agent, otherAgents, need] of SCARCE) {
+  test(`a slow framework keeps its share beside a quick one if ${what}`, () => {
+    const world = cluster(otherAgents);
+    for (let n = 0; n < 60; n++) world.agent(agent);
+
+    const both = [700, 1].map((delayMs) => {
+      const peer = world.framework({ capabilities: [{ type: 'GPU_RESOURCES' }] }).send({ type: 'SUPPRESS' });
+      world.responder(peer, delayMs).respond = (offers) => {
+        for (const offer of offers) {
+          const fits = resourcesFromMessages(offer.resources).contains(parseResources(need));
+          if (fits) peer.launch(offer, task(offer.id, offer, need));
+          else decline(peer, [offer]);
+        }
+      };
+      return peer;
+    });
+
+    for (const peer of both) peer.send({ type: 'REVIVE' });
+    world.play(2000);
+    const [slow, quick] = both.map(({ id }) => world.state.frameworks.get(id).tasks.size);
+    assert.equal(slow + quick, 60);
+    assert.ok(Math.abs(slow - 30) <= 1, `${slow} tasks against ${quick}`);
+  });
+}

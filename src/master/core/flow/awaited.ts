@@ -6,6 +6,8 @@
 import { GROW_MS } from '../../../allocator/filters/windows.js';
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { Resources } from '../../../resources/resources.js';
+import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
 import { type Events, unusedPart } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
@@ -70,7 +72,15 @@ export function offerToProtected(
   cycle: SteeredCycle,
   overtaken: readonly Recipient[],
 ): void {
-  const { allocator, agents, flow } = state;
+  const { allocator, agents, frameworks, flow, nowMs } = state;
+
+  // Start with the agents that a quicker client's tasks fit, such as those with free GPUs: only these are at stake.
+  const quicker = [...flow.opened].find((other) => wantsMore(other, nowMs) && other.history.smallestTask !== null);
+  if (quicker !== undefined) {
+    const framework = frameworks.get(quicker.frameworkId)!;
+    const fits = (resources: Resources): boolean => fitsTask({ framework, resources });
+    events.visit(cycle, allocator.steering.usableAmong(agents.keys(), fits));
+  }
   events.visit(cycle, allocator.steering.usableAmong(agents.keys()));
 
   for (const recipient of overtaken) {

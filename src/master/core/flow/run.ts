@@ -130,21 +130,29 @@ function offerReserved({ allocator }: MasterState, events: Events, cycle: Steere
   events.allow(recipient, allowed);
 }
 
+/** Whether the framework's latest task used GPUs, or it accepts GPUs and has launched no task yet. */
+function mayNeedGpus({ client, history }: Recipient): boolean {
+  return client.framework.capabilities.has('GPU_RESOURCES') && history.latestTask?.get('gpus') !== 0;
+}
+
 /**
  * Adds agents with GPUs to a full OFFERS event. The engine visits these agents last, so a small event would never
- * include them. They are added if the framework's latest task used GPUs. If the framework has launched no task yet, one
- * such agent is added, in case it needs GPUs.
+ * include them. A framework that has launched no task yet gets only one such agent.
  */
-function offerGpus({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
-  const { latestTask } = recipient.history;
-  if (!recipient.client.framework.capabilities.has('GPU_RESOURCES') || latestTask?.get('gpus') === 0) return;
-
+function offerGpus(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
+  const { allocator, flow, nowMs } = state;
   const { allowed, offered } = events.of(recipient);
-  if (offered === 0 || offered < allowed) return;
+  if (!mayNeedGpus(recipient) || offered === 0 || offered < allowed || flow.awaited.has(recipient)) return;
 
-  events.allow(recipient, offered + (latestTask === null ? 1 : allowed));
+  // Clients that have yet to answer compete for these agents too, or the quickest client would take all GPUs.
+  const hasLaunched = recipient.history.latestTask !== null;
+  const awaited = hasLaunched ? [...flow.awaited.keys()] : [];
+  const competitors = [recipient, ...awaited.filter((other) => mayNeedGpus(other) && wantsMore(other, nowMs))];
+  const limits = competitors.map((one) => events.of(one).allowed);
+
+  for (const one of competitors) events.allow(one, events.of(one).offered + (hasLaunched ? allowed : 1));
   events.visit(cycle, allocator.steering.gpuAgents());
-  events.allow(recipient, allowed);
+  competitors.forEach((one, at) => events.allow(one, limits[at]!));
 }
 
 /**
