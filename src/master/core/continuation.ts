@@ -33,7 +33,7 @@ export type Continuation =
       readonly agentId: AgentId;
       readonly cause: string;
       readonly reason: RemovalReason;
-      /** The agent has volumes, so it stays in the registry as unreachable since this time. */
+      /** When the agent became unreachable. Set only if the registry keeps the agent, because it has volumes. */
       readonly keptSinceMs?: number;
     }
   | { readonly type: 'drained'; readonly agentId: AgentId }

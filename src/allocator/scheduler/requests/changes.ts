@@ -111,8 +111,8 @@ export function putRequest(
   record.count = count;
   record.wanted = count;
   record.offered.clear();
-  // The framework's `count` still includes tasks whose offers it has not answered. Mark these tasks as offered, so that
-  // they get no second offer.
+  // The framework may have sent this request before it answered earlier offers for it. Count those offers against the
+  // request, so that no task gets a second offer.
   for (const { agentId, resources } of isSame ? open : []) {
     const hasOwnAgent = queued.layout !== undefined && queued.layout.minAgents === undefined;
     const most = hasOwnAgent ? Math.min(1, record.wanted) : record.wanted;

@@ -2,8 +2,8 @@
  * Binds each agent id to the principal that registered it, so that one machine's credentials cannot be used to
  * impersonate another agent. The bindings are stored in the registry.
  *
- * Old masters cannot read bindings, so none is stored for an agent of an old version. Masters are upgraded before
- * agents, so an upgraded agent implies that no old master is left.
+ * Old masters cannot read a registry that has bindings. Masters are upgraded before agents, so an upgraded agent shows
+ * that no old master is left. A binding is therefore stored only for upgraded agents.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { LinkRecord, MasterState } from '../state.js';

@@ -80,7 +80,7 @@ export interface Sweep {
   refusesUntilMs: number;
   /** When the client's offers were last paused to let its offer filters expire. */
   pausedMs: number;
-  /** The minimum time from that pause to the next. */
+  /** The minimum time between two pauses of the client's offers. */
   backoffMs: number;
 }
 

@@ -57,15 +57,13 @@ export interface Gathering {
   stoppedMs: number;
   /** How long the client must wait before it gathers again; 0 after a launch or REVIVE. */
   backoffMs: number;
-  /**
-   * `resource` names the resource, such as `cpus`, in which the client's fair share is measured. `leftMilli` is how
-   * much more of that resource the client may keep in exclusive offers.
-   */
+  /** The resource, such as `cpus`, in which the client's fair share is measured. */
   resource: string;
+  /** How much more the client may keep in exclusive offers before it has its fair share. */
   leftMilli: number;
   /**
-   * By how much the last gathered offer may exceed `leftMilli`. Negative if part of `leftMilli` should first go to
-   * waiting clients with smaller shares.
+   * By how much the client may exceed its fair share, since an offer cannot be split. Negative if it must stay below
+   * that share, because clients with smaller shares are waiting.
    */
   slackMilli: number;
   reviewedMs: number;
