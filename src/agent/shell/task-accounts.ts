@@ -1,7 +1,7 @@
 /**
  * Accounts for the uids of `--task-users`, since initdb, ssh and others fail if getpwuid(3) finds none. They are drop-in
  * records of nss-systemd(8), which needs no running systemd. They stay until a reboot, as tasks outlive their agent.
- * Without nss-systemd, each task gets its own view of /etc/passwd and /etc/group, which costs a mount namespace.
+ * Without nss-systemd, each task gets its own view of /etc/passwd and /etc/group, in a mount namespace.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, readFileSync } from 'node:fs';
@@ -17,7 +17,6 @@ import { readMountInfo } from '../../containers/processes/mounts.js';
 const RECORDS = '/run/userdb';
 const LOOKUP_TIMEOUT_MS = 5000;
 const NO_NAME = 'a task user has no name, so whoami, ssh and initdb fail in its tasks';
-const STALE_MOUNTS = 'running tasks of task users see no later mount or unmount, because / is not a shared mount';
 const USE_RECORDS = 'install libnss-systemd, and list systemd for passwd and group in /etc/nsswitch.conf';
 /** In mountinfo: the root passes its mount events on to other namespaces. */
 const SHARED_ROOT = /^(?:\S+ ){4}\/ \S+ shared:/m;
@@ -97,15 +96,16 @@ export class TaskAccounts {
   private chooseMethod(user: User): TaskAccounts['method'] {
     if (hasName(user)) return 'records';
 
-    if (!hasName(this.withFiles(user))) {
-      this.warn(user.uid, { hint: USE_RECORDS });
+    // A task in a namespace would miss later mounts, and keep using a disk that was unmounted.
+    if (!SHARED_ROOT.test(readMountInfo())) {
+      this.warn(user.uid, { hint: `${USE_RECORDS}; or run mount --make-rshared /, and restart the agent` });
       return 'none';
     }
 
-    if (!SHARED_ROOT.test(readMountInfo())) {
-      this.log('warn', STALE_MOUNTS, { hint: `run mount --make-rshared /, or ${USE_RECORDS}` });
-    }
-    return 'files';
+    if (hasName(this.withFiles(user))) return 'files';
+
+    this.warn(user.uid, { hint: USE_RECORDS });
+    return 'none';
   }
 
   private withFiles(user: User): User {
