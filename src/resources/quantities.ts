@@ -4,6 +4,7 @@
  * A map from name to thousandths. Absent names are zero, and zeros are not stored. Values are immutable.
  */
 import { type ErrorCode, MeteError } from '../base/errors.js';
+import { setOwn } from '../base/fields.js';
 import { addMilli, fromMilli, toMilli } from './amount.js';
 
 export type Quantities = ReadonlyMap<string, number>;
@@ -56,7 +57,9 @@ export function quantitiesFromRecord(
 
 /** Numbers in units, by name. */
 export function quantitiesToRecord(quantities: ReadonlyMap<string, number>): Record<string, number> {
-  return Object.fromEntries([...quantities].map(([name, milli]) => [name, fromMilli(milli)]));
+  const record: Record<string, number> = {};
+  for (const [name, milli] of quantities) setOwn(record, name, fromMilli(milli));
+  return record;
 }
 
 /** Name and thousandths of each entry of a record of numbers in units. Throws MeteError (`code`). */

@@ -145,7 +145,17 @@ function inOrder(
   return [...sorted].filter((spec) => given.get(spec.name) === spec);
 }
 
-function planFor(state: ControllerState, call: Submission, { suspend, ...given }: JobSpec): Plan | Refusal {
+/** Copies the description only if it has the field: a copy loses the results that validation has cached for it. */
+function withoutSuspend(spec: JobSpec): JobSpec {
+  if (spec.suspend === undefined) return spec;
+
+  const { suspend: _, ...rest } = spec;
+  return rest;
+}
+
+function planFor(state: ControllerState, call: Submission, submitted: JobSpec): Plan | Refusal {
+  const { suspend } = submitted;
+  const given = withoutSuspend(submitted);
   const { name, timezone = 'UTC' } = given;
   if (state.timeZones(timezone) === null) {
     const reason = 'unknown time zone; use an IANA name, such as Europe/Berlin';

@@ -1,5 +1,6 @@
 /** Compares two descriptions of a job. */
 import { cached } from '../../base/cached.js';
+import { setOwn } from '../../base/fields.js';
 import { nameSalt } from '../../base/mix32.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -61,6 +62,7 @@ function withSortedNames(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withSortedNames);
 
   const fields = value as Readonly<Record<string, unknown>>;
-  const names = Object.keys(fields).sort();
-  return Object.fromEntries(names.map((name) => [name, withSortedNames(fields[name])]));
+  const sorted: Record<string, unknown> = {};
+  for (const name of Object.keys(fields).sort()) setOwn(sorted, name, withSortedNames(fields[name]));
+  return sorted;
 }

@@ -146,7 +146,8 @@ export function stopJob(state: ControllerState, job: Job): void {
 
 /** A job that is removed while it waits counts as stopped. */
 function archive(state: ControllerState, job: Job, isDeleted = false): void {
-  const copy = { ...job, instances: new Map(job.instances), counts: { ...job.counts }, isDeleted };
+  // The new field comes first. After the spread, it would give each copy a hidden class of its own in Node 20.
+  const copy = { isDeleted, ...job, instances: new Map(job.instances), counts: { ...job.counts } };
   if (!isOver(job)) {
     copy.stored = { ...job.stored, stopped: true, changedMs: state.nowMs };
     copy.isHeld = false;

@@ -4,13 +4,17 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { JobCall } from '../core/events.js';
 
 const KEPT_VALUES = 64;
+const SHARED_FIELDS = ['env', 'envPatterns', 'script'] as const;
 
 /** Returns a function that replaces these fields of a call by the equal ones of recent calls. */
 export function createPartSharer(): (call: JobCall) => JobCall {
   const recent = new RecentMap<string, unknown>(KEPT_VALUES);
   const share = (spec: JobSpec): JobSpec => {
+    // A copy would lose the results that validation has cached for the description.
+    if (SHARED_FIELDS.every((field) => spec[field] === undefined)) return spec;
+
     const shared: Record<string, unknown> = { ...spec };
-    for (const field of ['env', 'envPatterns', 'script'] as const) {
+    for (const field of SHARED_FIELDS) {
       if (spec[field] === undefined) continue;
       const key = JSON.stringify(spec[field]);
       shared[field] = recent.get(key) ?? spec[field];

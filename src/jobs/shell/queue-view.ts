@@ -37,6 +37,8 @@ interface Warning {
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
   private readonly warnings = new Map<string, Warning | null>();
+  /** A submission looks up its description twice: for the check, and for the response. */
+  private latest: { readonly spec: JobSpec; readonly warning: Warning | null } | null = null;
   private readonly positions = new Map<FoundJob, number>();
   private positionOfRequest: ((client: ClientName, id: string) => number) | undefined;
 
@@ -52,11 +54,15 @@ export class QueueView {
   }
 
   private lookUp(spec: JobSpec): Warning | null {
+    if (this.latest?.spec === spec) return this.latest.warning;
+
     const { role = '*' } = spec;
     const gang = spec.gang === true && [spec.count, spec.maxPerAgent, spec.tasks];
     const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang, layoutOf(spec)]);
     if (!this.warnings.has(key)) this.warnings.set(key, this.withUnreachable(this.compare(role, spec)));
-    return this.warnings.get(key) ?? null;
+
+    this.latest = { spec, warning: this.warnings.get(key) ?? null };
+    return this.latest.warning;
   }
 
   /** Only registered agents are compared, but the job may be meant for one that reboots. */
@@ -174,7 +180,7 @@ export class QueueView {
     return [...this.positions].sort(([, a], [, b]) => a - b).map(([found]) => found);
   }
 
-  /** Adds priority, planned start and warning to the summary of a job. */
+  /** Adds priority, planned start and warning to the summary of a job. It changes and returns `summary`. */
   complete<T extends JobSummary>(summary: T, found: FoundJob): T {
     const { job } = found;
     const { spec } = job.stored;
@@ -194,7 +200,7 @@ export class QueueView {
 
     // `mete why` explains the request that starts first. A list may have 100,000 jobs, and spreads are slow in Node 20.
     const request = 'request_id' in summary && id !== undefined ? { request_id: id } : null;
-    const completed = Object.assign({}, summary, request, added);
+    const completed = Object.assign(summary, request, added);
     if (this.positions.has(found)) Object.assign(completed, { position: this.positions.get(found) });
     return warning?.exceedsQuota === true ? Object.assign(completed, { exceeds_quota: true }) : completed;
   }

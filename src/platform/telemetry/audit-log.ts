@@ -17,8 +17,9 @@ export interface AuditLog extends Audit {
 
 /** The log of the process has plain fields only. */
 function flat(fields: Readonly<Record<string, unknown>>): LogFields {
-  const shown = Object.entries(fields).map(([name, value]) => [name, isObject(value) ? JSON.stringify(value) : value]);
-  return Object.fromEntries(shown) as LogFields;
+  const shown: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(fields)) shown[name] = isObject(value) ? JSON.stringify(value) : value;
+  return shown as LogFields;
 }
 
 function isObject(value: unknown): boolean {

@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import { pino } from 'pino';
 import type { LogFields, LogLevel } from '../../base/core.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { setOwn } from '../../base/fields.js';
 import { hidePasswords } from '../../base/url-passwords.js';
 import { LineFile } from './line-file.js';
 import { prettyLine } from './pretty-line.js';
@@ -34,11 +35,12 @@ const RESERVED: ReadonlySet<string> = new Set(['time', 'level', 'process', 'pid'
 
 /** Hides passwords in URLs, and renames the fields with `reserved` names (`pid_`). */
 export function shownFields(fields: LogFields, reserved?: ReadonlySet<string>): LogFields {
-  const own = Object.entries(fields).map(([name, value]) => [
-    reserved?.has(name) === true ? `${name}_` : name,
-    typeof value === 'string' ? hidePasswords(value) : value,
-  ]);
-  return Object.fromEntries(own) as LogFields;
+  const shown: Record<string, LogFields[string]> = {};
+  for (const [name, value] of Object.entries(fields)) {
+    const shownName = reserved?.has(name) === true ? `${name}_` : name;
+    setOwn(shown, shownName, typeof value === 'string' ? hidePasswords(value) : value);
+  }
+  return shown;
 }
 
 function prettyTarget(target: LogTarget, environment: NodeJS.ProcessEnv): { write(line: string): void } {
@@ -89,7 +91,8 @@ export function createLogger(
   let isOpen = true;
   return {
     log(lineLevel, text, fields) {
-      if (!isOpen) return;
+      if (!isOpen || !logger.isLevelEnabled(lineLevel)) return;
+
       const shown = hidePasswords(text);
       if (fields === undefined) logger[lineLevel](shown);
       else logger[lineLevel](shownFields(fields, RESERVED), shown);

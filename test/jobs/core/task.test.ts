@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { needsOf } from '../../../src/framework/task/core/template.js';
+import { workHashOf } from '../../../src/jobs/core/changed-fields.js';
 import { hasTask } from '../../../src/jobs/core/state.js';
 import { siblingTaskOf, taskOf, templateOf } from '../../../src/jobs/core/task.js';
 import { indexOfSibling } from '../../../src/protocol/messages/indexed-tasks.js';
@@ -43,4 +44,17 @@ test('a task is no copy if other variables differ, or the job sets METE_INDEX', 
   assert.deepEqual(copiedIndices({ count: 3 }, 1), [2]);
   assert.deepEqual(copiedIndices({ indices: '3-5,9' }), [4, 5]);
   assert.deepEqual(copiedIndices({ count: 3, env: { METE_INDEX: 'own' } }), []);
+});
+
+test('jobs of equal size share their resources, and jobs of many sizes each get their own amounts', () => {
+  const needs = (mem: number) => needsOf(templateOf({ name: 'a', command: 'x', resources: { mem } }));
+  assert.equal(needs(64), needs(64));
+
+  const sizes = Array.from({ length: 200 }, (_, at) => at);
+  for (const mem of [...sizes, ...sizes.toReversed()]) assert.equal(needs(mem).amount('mem'), mem);
+});
+
+test('the hash of a description equals that in the labels of tasks from 0.4.0', () => {
+  const env = { B: '1', A: '2', 10: '3', 9: '4' };
+  assert.equal(workHashOf({ name: 'a', command: 'x', env, resources: { mem: 64, cpus: 2 } }), '172a3vr');
 });

@@ -4,6 +4,7 @@
  */
 import { cached } from '../../../base/cached.js';
 import { parseDuration } from '../../../base/duration.js';
+import { RecentMap } from '../../../base/recent-map.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { NetworkInfos } from '../../../protocol/messages/container.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
@@ -56,10 +57,21 @@ export function timeLimitMsOf({ timeout, duration }: TaskSpec): number | null {
   return limits.length === 0 ? null : Math.min(...limits.map(msOf));
 }
 
+/** Jobs have few different sizes. Equal ones share a `Resources`, and with it the cached sums and messages. */
+const recentNeeds = new RecentMap<string, Resources>(64);
+
 /** The resources of a task, without its named ports. Throws MeteError for invalid amounts. */
-export const needsOf = cached(({ exactResources, resources }: TaskTemplate): Resources => {
+export const needsOf = cached(({ exactResources, resources = {} }: TaskTemplate): Resources => {
+  if (exactResources !== undefined) return exactResources;
+
+  const key = JSON.stringify(resources);
+  const known = recentNeeds.get(key);
+  if (known !== undefined) return known;
+
   const amounts = Object.entries<number>(Object.assign({}, DEFAULT_RESOURCES, resources));
-  return exactResources ?? Resources.fromScalars(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)));
+  const needs = Resources.fromScalars(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)));
+  recentNeeds.set(key, needs);
+  return needs;
 });
 
 /**
@@ -70,7 +82,7 @@ export function requestOf(template: TaskTemplate, besides?: Resources): DemandRe
   const { ports = [], priority = 0, duration } = template;
   const needs = besides === undefined ? needsOf(template) : needsOf(template).plus(besides);
   if ((needs.isEmpty && ports.length === 0) || !needs.lots.every(isPlain)) return null;
-  const resources = Object.assign({}, quantitiesToRecord(amountsFor(needs)));
+  const resources = quantitiesToRecord(amountsFor(needs));
   if (ports.length > 0) resources['ports'] = (resources['ports'] ?? 0) + ports.length;
 
   const request: DemandRequestMessage = { resources };
