@@ -140,6 +140,9 @@ test('why names the frameworks that decline, and gives no estimate if each costs
   busy.respond = (offers) => decline(busy.peer, offers);
   world.play(80_500);
 
+  // Its own filter of 5 s must have ended.
+  world.play(Math.max(0, busy.times.at(-1) + 6500 - world.nowMs));
+
   const explain = (visibility) => {
     const context = { state: world.state, nowMs: world.nowMs, visibility };
     return JSON.parse([...printWhy({ framework: 'busy', task: null, role: null }, context)].join(''));

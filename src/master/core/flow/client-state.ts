@@ -7,13 +7,15 @@
  *      └──────────── it has the tokens for an event ───────┘
  *
  * A client with unanswered exclusive offers is `holding` instead of open, and gets further ones at ticks, as in Mesos.
+ * The same holds for a client that is `rationed`, because it has just declined many agents (rations.ts).
  * `paused` (whole-events.ts) and `at-quota` (optimistic/overlaps.ts) interrupt any state until their timeout, or until
  * the client uses an offer. A REVIVE ends every state.
  */
 import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
-import { isBusy, RECENT_MS, type Recipient, wantsMore } from './records.js';
+import { equalPart, isRationed } from './rations.js';
+import { hasJustRevived, isBusy, type Recipient, wantsMore } from './records.js';
 
 /** How long the master waits for a client to answer an OFFERS event. */
 export const RESPONSE_MS = 1000;
@@ -51,7 +53,9 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
     if (recipient.state !== 'awaiting') enter(state, recipient, 'awaiting', nowMs + RESPONSE_MS);
   } else if (ENDED_BY[recipient.state]?.includes(input) !== false) {
     const readyMs = input === 'revived' ? nowMs : readyMsOf(state, recipient, tokens);
+    const rationMs = nextRationMs(state, recipient);
     if (isHolding(state, recipient)) enter(state, recipient, 'holding', Infinity);
+    else if (rationMs > nowMs) enter(state, recipient, 'rationed', rationMs);
     else if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
     else open(state, recipient);
   }
@@ -65,7 +69,7 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
  * offer all agents in each interval, because the client's token bucket then already restricts its offers.
  */
 function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
-  const hasAsked = recipient.hasRevived && nowMs < recipient.revivedMs + RECENT_MS;
+  const hasAsked = hasJustRevived(recipient, nowMs);
   if (hasAsked || flow.first === Infinity || !flow.passesOn || !flow.budget.coversCluster) return false;
 
   const { offers, offerState } = frameworks.get(recipient.frameworkId)!;
@@ -87,6 +91,16 @@ function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recip
   // borrow again. That is long before its balance is positive.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
+}
+
+/**
+ * When the client's ration allows its next OFFERS event. Only a busy framework is worth a timer and an allocation
+ * cycle. For an idle one this is Infinity, and a later tick opens it.
+ */
+function nextRationMs(state: MasterState, recipient: Recipient): number {
+  const { rationMs, history } = recipient;
+  if (!isRationed(state, recipient) || rationMs! <= state.nowMs) return -Infinity;
+  return isBusy(history, state.nowMs) ? Math.ceil(rationMs! / GROW_MS) * GROW_MS : Infinity;
 }
 
 /**
@@ -127,7 +141,7 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
  * its quota, or removed.
  */
 export function isEligible({ state }: Recipient): boolean {
-  return state === 'open' || state === 'awaiting' || state === 'throttled' || state === 'holding';
+  return state !== 'paused' && state !== 'at-quota' && state !== 'removed';
 }
 
 /**
@@ -140,8 +154,11 @@ export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipi
 }
 
 /** How many offers a client may get now without borrowing tokens. */
-export function eventLimit({ state, maxEvent }: Recipient, tokens: number): number {
-  return state === 'open' ? Math.min(maxEvent, Math.floor(tokens)) : 0;
+export function eventLimit(state: MasterState, recipient: Recipient, tokens: number): number {
+  if (recipient.state !== 'open') return 0;
+
+  const ration = isRationed(state, recipient) ? Math.max(state.flow.budget.leastEvent, equalPart(state)) : Infinity;
+  return Math.min(recipient.maxEvent, Math.floor(tokens), ration);
 }
 
 function updateLimits(state: MasterState, recipient: Recipient, tokens: number): void {
@@ -152,7 +169,7 @@ function updateLimits(state: MasterState, recipient: Recipient, tokens: number):
 
   const isSolvent = isWanting || tokens + depth >= leastEvent;
   const hasOverdraft = !isOpen && isEligible(recipient) && isSolvent && mayOverdraw(state, recipient);
-  const room = eventLimit(recipient, tokens);
+  const room = eventLimit(state, recipient, tokens);
   const overdraft = hasOverdraft ? Math.max(leastEvent, Math.floor(tokens)) : 0;
   allocator.steering.setLimits(recipient.client, recipient.state === 'removed' ? Infinity : room, overdraft);
 

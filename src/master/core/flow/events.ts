@@ -38,7 +38,7 @@ export class Events {
     let event = this.byRecipient.get(recipient);
     if (event === undefined) {
       const tokens = this.state.flow.budget.base === Infinity ? Infinity : recipient.bucket.tokens;
-      event = { allowed: eventLimit(recipient, tokens), offered: 0, paid: 0 };
+      event = { allowed: eventLimit(this.state, recipient, tokens), offered: 0, paid: 0 };
       this.byRecipient.set(recipient, event);
     }
     return event;

@@ -51,6 +51,7 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
     hasRevived: false,
     usedMs: -Infinity,
     wantedMs: nowMs,
+    rationMs: null,
     skipped: new Set(),
     sweep: null,
   };

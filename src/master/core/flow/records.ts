@@ -37,7 +37,7 @@ export interface Recipient {
   readonly sinceMs: number;
   readonly bucket: Bucket;
   /** The client's pacing state, which lasts at most until `untilMs`. Only client-state.ts changes these two fields. */
-  state: 'open' | 'awaiting' | 'throttled' | 'holding' | 'paused' | 'at-quota' | 'removed';
+  state: 'open' | 'awaiting' | 'throttled' | 'rationed' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;
   /**
    * The maximum number of offers in an OFFERS event. After a REVIVE it starts small, and grows to Infinity, as in TCP's
@@ -62,6 +62,8 @@ export interface Recipient {
    * offer unused.
    */
   wantedMs: number;
+  /** When the client's ration allows another OFFERS event; null unless its latest decline set a filter. */
+  rationMs: number | null;
   /** The agents that the client has declined, and is not offered until their rotations end. */
   readonly skipped: Set<AgentId>;
   /** The state of the client's whole events; null until it has declined an offer. */
@@ -126,6 +128,8 @@ export interface Flow {
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */
   declines: Decline[];
+  /** The agents in rotations that were declined since the latest cycle over all agents. */
+  readonly returned: Set<AgentId>;
   readonly rotations: Map<AgentId, Rotation>;
   /**
    * The time of the latest tick. The next tick is the first allocation run over all agents that comes at least one
@@ -169,6 +173,7 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
     freed: new Set(),
     hasNewHolder: false,
     declines: [],
+    returned: new Set(),
     rotations: new Map(),
     tickMs: startMs,
     sweptMs: startMs,
@@ -183,6 +188,10 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
  */
 export function isBusy({ askedMs, declinedMs }: OfferHistory, nowMs: number): boolean {
   return nowMs - askedMs < RECENT_MS || askedMs > declinedMs;
+}
+
+export function hasJustRevived({ hasRevived, revivedMs }: Recipient, nowMs: number): boolean {
+  return hasRevived && nowMs < revivedMs + RECENT_MS;
 }
 
 /** Whether a client seems to have waiting tasks. */

@@ -12,6 +12,7 @@ import { topLevelRole } from '../../../resources/role-name.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { RESPONSE_MS, transition } from './client-state.js';
+import { chargeRation, isRationed } from './rations.js';
 import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
 
@@ -118,6 +119,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     const recipient = recipients.get(role);
     if (recipient === undefined) continue;
 
+    chargeRation(state, recipient, untilMs);
     noteUnused(state, offer);
     if (flow.first !== Infinity && isUsable(resources)) noteFilter(state, recipient, untilMs);
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
@@ -127,6 +129,9 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   // filter: nothing keeps the agent from that client, so the cycle would offer it straight back.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
+    const recipient = recipients.get(role);
+    if (recipient !== undefined && isRationed(state, recipient)) transition(state, recipient, 'changed');
+
     // A role with a quota may get an agent's cpus and memory in separate offers. If each declined piece were offered
     // again at once, the pieces would never be free at the same time, and could never form a usable offer.
     const hasQuota = state.quotas.has(topLevelRole(role));

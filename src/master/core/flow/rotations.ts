@@ -27,7 +27,7 @@ const MAX_DECLINES = 30_000;
 
 /** Requests an allocation cycle for agents that a client has just returned, if another client may want them. */
 export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
-  const { flow } = state;
+  const { flow, nowMs } = state;
   if (!flow.passesOn) return;
 
   const { steering } = state.allocator;
@@ -42,6 +42,12 @@ export function passOn(state: MasterState, { framework, role }: Offer, agentIds:
 
   for (const id of flow.stating) if (id !== framework.id) steering.addWaitingClients(id, takers);
   if (takers.length > 0) steering.passOn(agentIds, takers);
+
+  // Busy clients may get an agent again during its rotation. If one of them took it at each tick, the rotation would
+  // never reach the idle clients or end. So run a cycle halfway between the ticks.
+  const halfwayMs = flow.tickMs + steering.intervalMs / 2;
+  const isInTheWay = own !== undefined && isBusy(own.history, nowMs) && agentIds.some((id) => flow.rotations.has(id));
+  if (isInTheWay && state.allocatedMs < halfwayMs) flow.dueMs = Math.min(flow.dueMs, halfwayMs);
 }
 
 function isCurrent({ recipient, revivedMs }: Decline): boolean {
@@ -64,6 +70,7 @@ export function continueRotations(state: MasterState, isTick: boolean): void {
     if (rotation === undefined) continue;
 
     rotation.set(recipient, decline);
+    flow.returned.add(agentId);
     skipBeforeFilterEnds(state, decline);
   }
   flow.declines = [];
@@ -103,9 +110,7 @@ function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline:
 }
 
 /** Whether the agent's rotation is still advancing: it has a recent offer that is not answered yet. */
-function isMoving({ agents, nowMs }: MasterState, agentId: AgentId, justOffered: ReadonlySet<string>): boolean {
-  if (justOffered.has(agentId)) return true;
-
+function isOnOffer({ agents, nowMs }: MasterState, agentId: AgentId): boolean {
   for (const { madeMs } of agents.get(agentId)?.offers ?? []) if (nowMs - madeMs < EXCLUSIVE_MS) return true;
   return false;
 }
@@ -121,14 +126,15 @@ function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotatio
 }
 
 /**
- * At a tick, ends the rotation of each agent that has no recent unanswered offer. Returns true if some client can now
- * be offered an agent that it was skipping.
+ * At a tick, ends the rotation of each agent that no client has taken in the first cycle after its latest decline.
+ * Returns true if some client can now be offered an agent that it was skipping.
  */
 export function endRotations(state: MasterState, justOffered: ReadonlySet<string>): boolean {
   let isAnyOpened = false;
   for (const [agentId, rotation] of state.flow.rotations) {
-    if (justOffered.has(agentId)) readmitBusy(state, rotation);
-    else if (!isMoving(state, agentId, justOffered) && endRotation(state, agentId, rotation)) isAnyOpened = true;
+    const isPassedOn = state.flow.returned.has(agentId) && justOffered.has(agentId);
+    if (isPassedOn) readmitBusy(state, rotation);
+    else if (!isOnOffer(state, agentId) && endRotation(state, agentId, rotation)) isAnyOpened = true;
   }
   return isAnyOpened;
 }
@@ -141,7 +147,7 @@ export function stopSkipping(state: MasterState, recipient: Recipient, cycle: St
   const { skipped } = recipient;
   const before = skipped.size;
   for (const agentId of skipped) {
-    if (!isMoving(state, agentId, cycle.offeredAgents())) leaveRotation(state, recipient, agentId);
+    if (!cycle.offeredAgents().has(agentId) && !isOnOffer(state, agentId)) leaveRotation(state, recipient, agentId);
   }
   return skipped.size < before;
 }

@@ -9,6 +9,7 @@ import type { MasterState } from '../state.js';
 import { offerToProtected, protectAwaited } from './awaited.js';
 import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
 import { Events } from './events.js';
+import { equalPart } from './rations.js';
 import { noteSeenAll } from './recipients.js';
 import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
@@ -104,7 +105,10 @@ function direct(
   fillEvents(state, events, cycle);
   if (isTick && !flow.budget.coversCluster) sweepCluster(state, events, cycle);
 
-  if (agents === null) flow.freed.clear();
+  if (agents === null) {
+    flow.freed.clear();
+    flow.returned.clear();
+  }
   flow.opened.clear();
 }
 
@@ -112,9 +116,9 @@ function direct(
  * Lets clients get any number of offers in this cycle, so that all free agents are offered as in Mesos. A client that
  * is sitting on earlier offers (`holding`) gets at most the number of agents divided by the number of clients.
  */
-function liftLimits({ flow, agents }: MasterState, events: Events): void {
-  for (const recipient of flow.recipients.values()) {
-    if (recipient.state === 'holding') events.allow(recipient, Math.ceil(agents.size / flow.recipients.size));
+function liftLimits(state: MasterState, events: Events): void {
+  for (const recipient of state.flow.recipients.values()) {
+    if (recipient.state === 'holding') events.allow(recipient, equalPart(state));
     else if (isEligible(recipient) && recipient.maxEvent === Infinity) events.allow(recipient, Infinity);
   }
 }

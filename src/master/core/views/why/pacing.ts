@@ -22,7 +22,8 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
     return { cause, remedy: 'to get other agents, it can decline unused offers' };
   }
 
-  if (state === 'open' || state === 'holding' || maxEvent !== Infinity || budget.total === Infinity) return null;
+  const isPaced = state === 'awaiting' || state === 'throttled';
+  if (!isPaced || maxEvent !== Infinity || budget.total === Infinity) return null;
 
   const cause = `its offers are paced: frameworks share ${Math.round(budget.total)} unasked offers a second (--offer-budget)`;
   return { cause, remedy: `to get more at once, it can ${ASK}` };
