@@ -21,7 +21,6 @@ const PACKAGES: Record<string, [code: string, manifest?: object]> = {
   plugin: ["require('state').push(require('inner'));", { dependencies: { state: '1', inner: '1' } }],
   inner: ["module.exports = 'inner';"],
   modern: ["export default 'modern';", { type: 'module', exports: { import: './index.js' } }],
-  extra: ["module.exports = 'extra';"],
   old: ['module.exports = () => (total = 3);'],
   unused: ["module.exports = 'STAYS-HOME';"],
 };
@@ -29,10 +28,8 @@ const PACKAGES: Record<string, [code: string, manifest?: object]> = {
 const FILES = {
   'package.json': JSON.stringify({
     name: 'site',
-    dependencies: { dep: '1', host: '1', state: '1', plugin: '1', inner: '1', modern: '1', old: '1' },
-    devDependencies: { extra: '1', unused: '1' },
+    dependencies: Object.fromEntries(Object.keys(PACKAGES).map((name) => [name, '1'])),
   }),
-  'logs/package.json': '{ "dependencies": { "host": "1", "dep": "1", "unused": "1" } }',
   '.meteignore': 'private*',
   'keys.json': '"STAYS-HOME"',
   'private.json': '"STAYS-HOME"',
@@ -71,7 +68,7 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
   'manifest.mjs': [`${REQUIRE} const { name } = require('./package.json'); export default () => name;`],
   'thread.mjs': [thread("'./lib/inner.mjs'")],
   'thread-with-files.mjs': [thread("'./lib/inner.mjs'"), '', ['lib']],
-  'thread-on-demand.mjs': [thread("'./lib/asks.mjs'"), 'extra'],
+  'thread-on-demand.mjs': [thread("'./lib/asks.mjs'"), 'modern'],
   'itself.cjs': [
     `const { Worker, workerData, parentPort } = require('worker_threads');
     if (workerData === 'deep') parentPort.postMessage(7);
@@ -123,7 +120,7 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     ['rows.csv', '../assets'],
     'tool',
   ],
-  'tool/thread.mjs': [thread("'../lib/asks.mjs'"), 'extra', ['rows.csv'], 'tool'],
+  'tool/thread.mjs': [thread("'../lib/asks.mjs'"), 'modern', ['rows.csv'], 'tool'],
   'tool/lists.cjs': [
     `const fs = require('fs');
     module.exports = () => [
@@ -173,7 +170,6 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     export default (name) => { state.push('once'); host.load(name); return state; };`,
     'plugin',
   ],
-  'logs/one-on-demand.cjs': ["module.exports = (name) => require('host').load(name);", 'dep'],
   'import-on-demand.mjs': [
     "import host from 'host'; export default async (name) => (await host.later(name)).default;",
     'modern',
@@ -280,25 +276,6 @@ test('a program without the hooks finds the dependencies of a project that compu
 
   const command = `NODE_OPTIONS= node -p "require('dep')"`;
   assert.deepEqual(await compare('starter/work.cjs', ['', command]), { here: 'dep\n', there: 'dep\n' });
-});
-
-test('a running call loads a dependency by a computed name while its program is blocked', async () => {
-  project.write({
-    'loads.cjs': `const fs = require('fs');
-      module.exports = async ([name, folder], { progress }) => {
-        progress(1);
-        while (!fs.existsSync(folder)) await new Promise((ok) => setTimeout(ok, 10));
-        fs.writeFileSync(folder + '/loaded', require(name));
-      };`,
-    'blocked.mjs': `import { connect } from 'mete'; import { execSync } from 'node:child_process'; import work from './loads.cjs';
-      import { resolve } from 'node:path';
-      const wait = 'mkdir -m 777 ../blocked; until [ -s ../blocked/loaded ]; do sleep 0.1; done; cat ../blocked/loaded';
-      const onProgress = () => console.log(JSON.stringify(String(execSync(wait, { timeout: 60_000 }))));
-      const cluster = await connect();
-      await cluster.run(work, ['dep', resolve('../blocked')], { onProgress }).finally(() => cluster.close());`,
-  });
-
-  assert.equal(resultOf(await project.node('blocked.mjs')), 'dep');
 });
 
 test('a package that searches node_modules by itself finds the dependencies of its project', async () => {

@@ -1,7 +1,7 @@
 /**
  * The dependencies of the user's project that code names only at run time, such as the locale of a library or the
  * transport of a logger. No bundler can follow such a name, so threads fetch them on demand. Those that the code
- * mentions, or is likely to load, travel at once.
+ * mentions travel at once.
  */
 import { dirname } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
@@ -134,14 +134,10 @@ export class RunTimeNames {
       .filter(({ name, folder }) => name !== 'mete' && packageOf(`${folder}/`) !== null);
   }
 
-  /**
-   * Own code that computes a name probably loads a dependency, and a fetch would wait while the client is paused. Many
-   * packages compute names only for optional plugins, so those travel at once only if no thread can fetch them. A plugin
-   * is a dependency that nothing imports.
-   */
+  /** A plugin is a dependency that nothing imports. One that the project imports and also names must not exist twice. */
   private isLikely(folder: string): boolean {
-    const canFetch = this.servesOnDemand && !this.mayBypassHooks;
-    const isCandidate = this.computing.has('project') || (!canFetch && !this.reached.has(folder));
+    const mustGuess = !this.servesOnDemand || this.mayBypassHooks;
+    const isCandidate = this.reached.has(folder) ? this.computing.has('project') : mustGuess;
     return isCandidate && packageOf(`${folder}/`) !== null && orElse(() => isSmall(folder), false);
   }
 }
