@@ -47,11 +47,6 @@ const FILES = {
   'sent/uses.mjs': "export { default } from 'modern';",
   'sent/asks.cjs': `const first = require(process.argv[2]);
     require('./late.cjs').then((second) => process.send([first, second.default], () => process.disconnect()));`,
-  'sent/looks.mjs': `import { builtinModules } from 'node:module'; import { parentPort } from 'node:worker_threads';
-    import modern from 'modern';
-    const exposed = [...builtinModules, ...process.execArgv].filter((name) => name.includes('internal'));
-    const seen = [modern, process.report.getReport().workers.length, exposed, await import('internal/util').catch(() => 0)];
-    if (parentPort) parentPort.postMessage(seen); else process.send(seen, () => process.disconnect());`,
   'sent/late.cjs': "module.exports = import('./uses.mjs');",
   'sent/registers.mjs': "import list, { Base } from '../registry.mjs'; list.push(new Base());",
   'sent/counts.mjs': "import { add, count } from '../counter.mjs'; add(); export default count;",
@@ -149,15 +144,6 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
       /preload/.test(process.env.NODE_OPTIONS),
     ];`,
     "require('worker_threads').parentPort.postMessage(require('inner'))",
-    ['sent'],
-  ],
-  'no-further-threads.cjs': [
-    `const { fork } = require('child_process'), { Worker } = require('worker_threads');
-    module.exports = async (path) => {
-      await ${answer('new Worker(path)')};
-      return [await ${answer('new Worker(path)')}, await ${answer('fork(path)')}];
-    };`,
-    './sent/looks.mjs',
     ['sent'],
   ],
   'program.cjs': [

@@ -2,7 +2,7 @@
 import type Module from 'node:module';
 
 interface ImportContext {
-  readonly parentURL?: string | undefined;
+  readonly parentURL?: string;
   readonly conditions?: Iterable<string>;
 }
 
@@ -18,6 +18,7 @@ export type ResolveHook = (request: string, context: ImportContext, next: Resolv
 export interface Loader {
   _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: object) => string;
   _nodeModulePaths(folder: string): string[];
+  prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };
   register?(url: string): void;
   registerHooks?(hooks: { resolve: ResolveHook }): void;
 }

@@ -4,14 +4,14 @@
  * The bundle of this file lies beside `node_modules` in the sandbox. A thread that installs the hooks passes
  * them on to its own threads and forks. `require` cannot wait for a promise, so another thread does the download.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import Module, { isBuiltin, syncBuiltinESMExports } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads, { type MessagePort, type WorkerOptions } from 'node:worker_threads';
 import { errorMessage } from '../../../base/errors.js';
 import { postFetchNotice } from './fetch-notices.js';
-import { EXPOSE_FLAG, exposeInForks, hideInternals, hookInnerLoader } from './inner-loader.js';
+import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
 import { HOOKS_FILE, packageNameOf, type PackageSource } from './sent-code.js';
 
@@ -30,6 +30,8 @@ interface Download {
 
 const loader = Module as unknown as Loader;
 const { Worker } = threads;
+/** The key under which a thread finds its first argument of `new Worker`: a path, a URL or code. */
+const ENTRY = 'mete.entry';
 
 function hooksUrl({ root }: Source): string {
   return pathToFileURL(join(root, HOOKS_FILE)).href;
@@ -104,22 +106,18 @@ function importHook(source: Source): ResolveHook {
 }
 
 /** Threads and forks get flags. NODE_OPTIONS would also reach programs that may not read the file, and end them. */
-function passOn(preload: string, needsInternals: boolean): void {
+function passOn(preload: string): void {
   // A fork may have another working directory.
   const flags = [`--require=${preload.replace(/^\/proc\/self\//, `/proc/${process.pid}/`)}`];
   if (preload.startsWith('/proc/')) flags.push('--preserve-symlinks');
   process.execArgv.push(...flags.filter((flag) => !process.execArgv.includes(flag)));
-
-  if (needsInternals) {
-    exposeInForks(flags[0]!);
-    flags.push(EXPOSE_FLAG);
-  }
 
   threads.Worker = new Proxy(Worker, {
     construct(target, [file, options = {}]: [string | URL, WorkerOptions?], subclass): object {
       const start = (more: WorkerOptions): object =>
         Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
 
+      threads.setEnvironmentData(ENTRY, String(file));
       try {
         return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
       } catch (error) {
@@ -149,12 +147,44 @@ function hookRequire(source: Source): void {
   };
 }
 
-function hookImport(source: Source): void {
-  const hook = importHook(source);
-  if (loader.registerHooks !== undefined) return loader.registerHooks({ resolve: hook });
-  if (hookInnerLoader(hook)) return;
+/** Whether a file has a package in an installation of the user, as on a shared file system. */
+function isInstalled({ root }: Source, request: string, file: string): boolean {
+  const name = packageNameOf(request);
+  const folders = name === null ? [] : loader._nodeModulePaths(dirname(file)).map((path) => join(path, name));
+  return !file.startsWith(dirname(root)) && folders.some((folder) => existsSync(folder));
+}
 
-  loader.register?.(moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href);
+/** The main script of a thread or fork; null in the thread of a call, or if it is unknown. */
+function mainScript(): readonly [file: string, code: string] | null {
+  const entry = threads.isMainThread ? process.argv[1] : threads.getEnvironmentData(ENTRY);
+  if (typeof entry !== 'string' || entry.startsWith('data:')) return null;
+
+  try {
+    const file = loader._resolveFilename(entry.startsWith('file:') ? fileURLToPath(entry) : resolve(entry));
+    return [file, readFileSync(file, 'utf8')];
+  } catch {
+    return threads.isMainThread ? null : [resolve('[eval]'), entry];
+  }
+}
+
+/** `register` starts another thread, so it waits for the first script that needs it. */
+function registerWhenNeeded(source: Source): void {
+  const hook = moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href;
+  const needsHook = (file: string, code: string): boolean =>
+    mayImportPackage(file, code, (request, importer) => !isInstalled(source, request, importer));
+
+  const main = mainScript();
+  if (main === null || needsHook(...main)) return loader.register?.(hook);
+
+  const compile = loader.prototype._compile;
+  let isRegistered = false;
+  loader.prototype._compile = function (code, file, ...more) {
+    if (!isRegistered && needsHook(file, code)) {
+      isRegistered = true;
+      loader.register?.(hook);
+    }
+    return compile.call(this, code, file, ...more);
+  };
 }
 
 /** `preload`: the file that calls this function. */
@@ -163,11 +193,12 @@ function install(given: PackageSource, preload: string): void {
   if (!threads.isMainThread && threads.parentPort === null) return;
 
   const source = { ...given, root: dirname(preload) };
-  if (source.hasImports) hookImport(source);
-  hideInternals();
-
   hookRequire(source);
-  passOn(preload, source.hasImports && loader.registerHooks === undefined);
+  passOn(preload);
+
+  if (!source.hasImports) return;
+  if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: importHook(source) });
+  else registerWhenNeeded(source);
 }
 
 export default { install, download, importHook };
