@@ -14,7 +14,7 @@
 import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
-import { equalPart, isRationed } from './rations.js';
+import { isRationed, rationSize } from './rations.js';
 import { hasJustRevived, isBusy, type Recipient, wantsMore } from './records.js';
 
 /** How long the master waits for a client to answer an OFFERS event. */
@@ -156,9 +156,7 @@ export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipi
 /** How many offers a client may get now without borrowing tokens. */
 export function eventLimit(state: MasterState, recipient: Recipient, tokens: number): number {
   if (recipient.state !== 'open') return 0;
-
-  const ration = isRationed(state, recipient) ? Math.max(state.flow.budget.leastEvent, equalPart(state)) : Infinity;
-  return Math.min(recipient.maxEvent, Math.floor(tokens), ration);
+  return Math.min(recipient.maxEvent, Math.floor(tokens), rationSize(state, recipient));
 }
 
 function updateLimits(state: MasterState, recipient: Recipient, tokens: number): void {

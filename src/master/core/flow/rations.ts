@@ -12,13 +12,34 @@ export function chargeRation({ agents, nowMs }: MasterState, recipient: Recipien
   recipient.rationMs = costMs > 0 ? Math.min(filterEndMs, Math.max(recipient.rationMs ?? 0, nowMs) + costMs) : null;
 }
 
+/** In a cluster beyond the budget, the token buckets already spread the offers. */
+function hasRations({ flow: { budget } }: MasterState): boolean {
+  return budget.coversCluster && budget.base !== Infinity;
+}
+
 /**
- * Whether the client's offers are rationed: it sets filters, and shows no sign of waiting tasks. In a cluster beyond
- * the budget, its token bucket already spreads the offers.
+ * Whether the client's offers are rationed: it declines promptly with a filter, and shows no sign of waiting tasks. If
+ * the offers of a slow client were spread, it would lock some agents at all times.
  */
-export function isRationed({ flow: { budget }, nowMs }: MasterState, recipient: Recipient): boolean {
-  if (recipient.rationMs === null || !budget.coversCluster || budget.base === Infinity) return false;
-  return !hasJustRevived(recipient, nowMs) && !wantsMore(recipient, nowMs);
+export function isRationed(state: MasterState, recipient: Recipient): boolean {
+  const { nowMs } = state;
+  if (recipient.rationMs === null || !recipient.history.declinesPromptly || !hasRations(state)) return false;
+
+  const hasUnmetRevive = recipient.hasRevived && recipient.usedMs < recipient.revivedMs;
+  return !hasUnmetRevive && !hasJustRevived(recipient, nowMs) && !wantsMore(recipient, nowMs);
+}
+
+/**
+ * The maximum size of a client's OFFERS event between ticks. It also binds a framework that has launched, but has
+ * neither declined nor kept an offer yet: that may be a pool, which would lock all that the rationed clients leave.
+ */
+export function rationSize(state: MasterState, recipient: Recipient): number {
+  const { budget } = state.flow;
+  const { history, usedMs, hasRevived, frameworkId } = recipient;
+  const hasOnlyLaunched = usedMs > -Infinity && history.refuseMs === null && !hasRevived && hasRations(state);
+  const mayBePool = hasOnlyLaunched && state.frameworks.get(frameworkId)!.offerState.keptMs === null;
+
+  return mayBePool || isRationed(state, recipient) ? Math.max(budget.leastEvent, equalPart(state)) : Infinity;
 }
 
 /** How many agents Mesos offers to each client in an allocation interval, if all shares are equal. */

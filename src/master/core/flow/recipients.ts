@@ -129,14 +129,14 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 }
 
 /**
- * Ends the slow start of a client that has been offered all available agents. A client that keeps these offers also
- * loses the tokens left from its SUBSCRIBE. Otherwise each of several pools would later get the whole cluster in one
- * burst, when the offers of the other pools become optimistic.
+ * Ends the slow start of a client that has been offered all available agents. If it keeps these offers while other
+ * frameworks have offers too, it also loses the tokens left from its SUBSCRIBE. Otherwise each of several pools would
+ * later get the whole cluster in one burst, when the offers of the other pools become optimistic.
  */
-export function noteSeenAll({ flow: { budget }, frameworks, nowMs }: MasterState, recipient: Recipient): void {
+export function noteSeenAll({ flow: { budget }, frameworks, offered, nowMs }: MasterState, recipient: Recipient): void {
   const { bucket, hasRevived, frameworkId } = recipient;
   recipient.maxEvent = Infinity;
-  if (hasRevived || bucket.tokens <= budget.depth) return;
+  if (hasRevived || bucket.tokens <= budget.depth || offered.size < 2) return;
 
   const [oldest] = frameworks.get(frameworkId)!.offers;
   if (oldest !== undefined && nowMs >= oldest.madeMs + KEPT_MS) budget.set(bucket, nowMs, budget.depth);
