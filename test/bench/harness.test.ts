@@ -224,7 +224,7 @@ test('the command line accepts problems, engines and a grid of sizes, and report
     return 'wrong' in request ? request.wrong : assert.fail(args.join(' '));
   };
   assert.deepEqual(optionsOf('--quick --engine typescript').contenders, ['typescript', 'typescript-naive']);
-  assert.equal(optionsOf('--all').contenders.length, 26);
+  assert.equal(optionsOf('--all').contenders.length, 29);
   assert.equal(optionsOf('--engine typescript').requiresAll, true);
   assert.equal(optionsOf('--quick').requiresAll, false);
   assert.deepEqual(

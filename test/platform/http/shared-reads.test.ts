@@ -179,6 +179,9 @@ test('in any order of reads and disconnects, those who stay get everything, with
       await response;
       while ([...staying].some(({ isComplete }) => !isComplete)) await pause();
 
+      // The lag is counted again in a microtask after the last write.
+      await pause();
+
       for (const client of staying) assert.equal(client.text(), LETTERS.join(''));
       assert.equal(budget.bytes, 0);
     }),
