@@ -21,6 +21,6 @@ export interface RecordOfLink<Owner> {
    * knows the framework, so updates must be sent to it separately.
    */
   keepsFrameworkInfo: boolean;
-  /** What the peer's certificate lets it act as: master, agent or user. If absent, it may act as any. */
+  /** The purposes that the peer's certificate allows: master, agent or user. If absent, all are allowed. */
   purposes?: readonly Purpose[] | undefined;
 }

@@ -187,7 +187,7 @@ function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: Ma
 
 /**
  * Call this if a machine asks for an agent id that is marked gone or belongs to another principal. A machine with a new
- * hostname and without volumes or running tasks is taken to be a clone, and is told to join as a new agent. Returns
+ * hostname and without volumes or running tasks is treated as a clone, and must register as a new agent. Returns
  * whether that happened.
  */
 export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {

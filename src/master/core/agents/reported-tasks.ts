@@ -111,7 +111,7 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 }
 
 /**
- * Tells a framework the status of a task that has reappeared with its agent. Ended tasks of jobs are skipped. The job
+ * Sends a framework the status of a task that has reappeared with its agent. Ended tasks of jobs are skipped. The job
  * controller keeps only the first terminal status, which should be the agent's, since that says why the task ended.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {

@@ -39,7 +39,7 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
 }
 
 /**
- * Tells each framework that holds leases whether other frameworks are waiting for resources. The heartbeat with this
+ * Notifies each framework that holds leases whether other frameworks are waiting for resources. The heartbeat with this
  * flag is sent only if the flag has changed, or the framework has reconnected.
  */
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {

@@ -71,7 +71,7 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Tells the allocator the deadlines of the launched tasks, which replace the end time that it assumed for the offer. An
+ * Reports the launched tasks' deadlines to the allocator. They replace the end time that it assumed for the offer. An
  * executor has no deadline of its own, so its resources keep the assumed end time.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {

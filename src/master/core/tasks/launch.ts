@@ -118,7 +118,7 @@ function launchOne(
   return isNew ? null : { given, task: record, message };
 }
 
-/** Tells the agent which Unix user to run the task as, if one of the agent's default users replaces root. */
+/** Sets the task's Unix user in the launch message, if one of the agent's default users replaces root. */
 function withDefaultUser<M extends MessageOf<'RUN_TASK'> | MessageOf<'RUN_TASK_GROUP'>>(
   state: MasterState,
   { framework, agent }: Acceptance,
