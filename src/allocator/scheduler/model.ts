@@ -49,7 +49,10 @@ export interface Row {
   sortKey: string;
   maintenance: Unavailability | null;
   isOfferable: boolean;
-  /** The capabilities that a framework needs to use the agent, as `AgentBar` bits. */
+  /**
+   * A bit mask (`AgentBar`) of the agent's properties that rule out some frameworks. For example, an agent in a remote
+   * region is only for frameworks with the capability REGION_AWARE.
+   */
   bars: number;
   /** The names of the agent's resource pools (cluster/pools.ts). The unreserved pool comes first. */
   pools: readonly string[];
@@ -79,8 +82,8 @@ export interface QuotaUse {
 /** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive` (cluster/needs.ts). */
 export interface Layout {
   /**
-   * Which resources the request uses exclusively, in the order of `Shape.kinds`. If the flag for cpus is true, the
-   * request takes all cpus of an agent that services do not use.
+   * For each resource in `Shape.kinds`: whether the request takes all that an agent has of it, except what services
+   * use. If true for cpus, it takes 14 cpus of a 16-cpu agent on which services use 2.
    */
   readonly isWhole: readonly boolean[];
   /**
@@ -107,8 +110,9 @@ export interface Shape {
   /** How much one task needs of each resource in `kinds`. */
   readonly amounts: readonly number[];
   /**
-   * The minimum amount of each resource in `kinds` that the request takes on an agent. This is the size of one task,
-   * unless a layout sets a higher minimum per agent. With a layout, an element may be 0, here and in `amounts`.
+   * For each resource in `kinds`: the least that the request takes on any agent that it uses. This is the size of one
+   * task, unless the per-agent requirements (`layout`) ask for more. If `layout` is set, this array and `amounts` may
+   * contain zeros.
    */
   readonly least: readonly number[];
   readonly layout: Layout | null;
@@ -124,7 +128,10 @@ export interface Shape {
   readonly isService: boolean;
   /** Whether the tasks may be protected from preemption when they start. */
   readonly isProtected: boolean;
-  /** The capabilities that the request's framework lacks, as `AgentBar` bits. */
+  /**
+   * A bit mask (`AgentBar`) of the agent properties that the request's framework cannot work with, such as a remote
+   * region. The request cannot use an agent that has one of these bits in `Row.bars`.
+   */
   readonly lacks: number;
   /** The top-level role whose quota applies. */
   readonly quotaRole: string;
@@ -146,8 +153,8 @@ export interface TaskClass extends Shape {
   /** The ids of the agents that the tasks use only as a last resort. */
   avoided: ReadonlySet<string>;
   /**
-   * Whether this is batch work that avoids agents because of failures. It avoids them only while other agents could run
-   * its tasks, so `avoided` must be recomputed whenever agents change.
+   * Whether these are batch tasks that stay away from agents on which tasks have failed. They do so only while some
+   * other agent could run them, so `avoided` must be recomputed whenever agents change.
    */
   mayAvoid: boolean;
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
@@ -202,7 +209,7 @@ export interface Entry {
   capabilities: ReadonlySet<string>;
   /** The number of tasks that have yet to start. */
   left: number;
-  /** The class in which the request waits; null if `left` is 0. */
+  /** The group of equivalent requests in which this request waits; null if it has no task left to start. */
   taskClass: TaskClass | null;
   /**
    * The claims that keep the resources of this request's finished tasks free, so that its next tasks can reuse them.
@@ -250,7 +257,7 @@ export interface Claim {
 
 export interface ClaimPart extends Placement {
   readonly claim: Claim;
-  /** The free resources of the agent that the claim keeps from other work, as a pool vector. */
+  /** How much of the agent's free resources is set aside for this claim. Indexed like `Row.free`. */
   kept: readonly number[];
 }
 
@@ -303,7 +310,7 @@ export interface SchedulerCache {
   opened: Set<Row>;
   /** The agents whose free resources must be divided among their claims again. Empty after `updateCache`. */
   readonly staleKept: Set<Row>;
-  /** The agents whose withheld resources must be recomputed (pass/withheld.ts). */
+  /** The agents for which pass/withheld.ts must recompute which claimed resources to keep out of ordinary offers. */
   readonly staleWithheld: Set<Row>;
   scan: number;
   /** The latest estimated starts, by the serial number of their request (views/estimates.ts). */

@@ -30,9 +30,12 @@ export class QueueCalls {
   }
 
   /**
-   * Adds or replaces a request, whose `count` may be 0. `open` lists the unanswered offers for the request. Returns
-   * false if the request is new or its task requirements have changed; the caller must then rescind those offers.
-   * Throws MeteError if the request is invalid. REQUIRES: the client's stated demand is an empty list.
+   * Adds or replaces a request, whose `count` may be 0. `open` lists the unanswered offers for the request.
+   *
+   * Returns whether those offers are still valid. They are not if the request is new or its task requirements have
+   * changed; the caller must then rescind them. Throws MeteError if the request is invalid.
+   *
+   * REQUIRES: the client asks for nothing outside its queue: it has stated an empty list as its demand.
    */
   put(
     name: ClientName,
@@ -45,7 +48,7 @@ export class QueueCalls {
     return isSame;
   }
 
-  /** The demand of a client. If the client has a queue, `id` selects one of its requests. */
+  /** The requests that a framework has made in a role. For a job queue, `id` narrows the result to one request. */
   demand(name: ClientName, id: string | undefined): StatedDemand {
     return demandIn(this.state, this.clientOf(name)!, id);
   }
@@ -127,12 +130,15 @@ export class QueueCalls {
     return hasPromises(this.state);
   }
 
-  /** The promised starts that the next leader must keep. */
+  /** The start times promised to waiting jobs. The master stores them, so that they still hold after a failover. */
   promises(): PromisedStart[] {
     return promisesOf(this.state);
   }
 
-  /** Restores the promised starts of the previous leader. Their agents have `waitMs` to reregister. */
+  /**
+   * Restores the start times that the previous leader promised to waiting jobs. The agents on which these jobs are to
+   * start have `waitMs` to reregister.
+   */
   recoverPromises(promises: readonly PromisedStart[], waitMs: number): void {
     recoverPromises(this.state, promises, waitMs);
   }
@@ -163,7 +169,10 @@ export class QueueCalls {
     return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
   }
 
-  /** How much of a request with a layout an idle cluster could run. Throws MeteError if the request is invalid. */
+  /**
+   * How many tasks of a request would fit in an idle cluster, given its per-agent requirements (`layout`), such as
+   * exclusive use. Throws MeteError if the request is invalid.
+   */
   compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutCapacity {
     const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
     return capacityForLayout(this.state, role, record, layout);

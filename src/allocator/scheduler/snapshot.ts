@@ -37,8 +37,8 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
 }
 
 /**
- * Converts a snapshot of release 0.1, which had no claims. Each promised start, and each request for which resources
- * were held, becomes a claim. The first pass chooses the agents of these claims.
+ * Derives claims from a snapshot written by release 0.1, which did not have them. A request gets a claim if it had a
+ * promised start time, or if resources were held for it. The first pass chooses the agents of these claims.
  */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };

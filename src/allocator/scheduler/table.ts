@@ -46,8 +46,8 @@ export class SchedulerTable {
   /** The clients that the scheduler serves: each has a job queue, or has stated a request with a duration. */
   readonly clients = new Set<Client>();
   /**
-   * The clients that only the scheduler serves, because all their stated requests have a duration. The allocation cycle
-   * offers them nothing.
+   * The clients (frameworks in a role) whose requests all have a duration. The scheduler places such requests itself,
+   * so these clients get no ordinary offers from the allocation cycle.
    */
   readonly onlyPlanned = new Set<Client>();
   /** The `clients` that the next pass must read again: they have changed, or have offer filters that may expire. */
@@ -55,28 +55,35 @@ export class SchedulerTable {
   /** The indexes of the agents that have changed since the last pass. They are tracked only while a cache exists. */
   readonly changedAgents = new Set<number>();
   /**
-   * When resources in use become free, by agent index. Lists are never empty, and each element has a finite time and
-   * some resources.
+   * For each agent index: the times at which resources in use will become free. Unknown times, empty amounts and empty
+   * lists are never stored.
    */
   readonly ends = new Map<number, KnownEnd[]>();
-  /** The claimed resources that are hidden from the engine, by agent index. No value is empty. */
+  /**
+   * By agent index: the resources that are left out of ordinary offers, because waiting requests have claimed them. An
+   * agent without such resources has no entry.
+   */
   readonly withheld = new Map<number, Resources>();
   /** The GPUs of each agent that has several GPU models, by agent index. */
   readonly gpus = new Map<number, readonly Gpu[]>();
   /**
-   * By role name: the time until which the role's requests get no new promised start. This pause follows a claim that
-   * let a request start ahead of a framework with a lower or equal share.
+   * By role name: the time until which the role's requests are promised no new start times. A role is paused like this
+   * after it has used a claim to start ahead of a framework with a lower or equal share, so that the framework can
+   * catch up.
    */
   readonly cooldowns = new Map<string, number>();
   /**
-   * The agents on which each competing framework has launched tasks since the last complete pass. This shows whether a
-   * framework has overtaken a waiting request.
+   * For each framework that gets ordinary offers: the agents on which it has launched tasks since the last complete
+   * pass. Used to detect that a framework is taking resources for which a request ahead of it is waiting.
    */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
   /** Built when the first request waits, and dropped once no request has waited for a minute. */
   cache: SchedulerCache | null = null;
-  /** The task classes that did not fit in the last pass. They are kept for preemption, which runs less often. */
+  /**
+   * The task classes that did not fit in the last pass. Preemption reads them later, to decide for whom to free
+   * resources; it runs less often than the scheduler.
+   */
   unfit: readonly TaskClass[] = [];
   /** Whether tasks of this shape might be allowed to preempt others; null if preemption is off. */
   mayPreempt: ((shape: Shape) => boolean) | null = null;
@@ -88,8 +95,8 @@ export class SchedulerTable {
   /** The claims to restore when the cache is next built. */
   savedClaims: readonly ClaimSnapshot[] = [];
   /**
-   * The previous leader's promised starts whose request has yet to be resubmitted, or whose agents have yet to
-   * reregister.
+   * The start times that the previous leader promised to jobs, and that are not fully restored yet: the job has yet to
+   * resubmit its request, or the promised agents have yet to reregister.
    */
   readonly recovered = new Set<RecoveredPromise>();
   /** Whether quotas, reservations or failing agents have changed since the last pass. */
@@ -100,7 +107,10 @@ export class SchedulerTable {
   passedMs: number | null = null;
   /** When `searchesLeft` was last refilled; null before the first refill. */
   renewedMs: number | null = null;
-  /** How many more searches for a promised start may run in this allocation interval. This bounds their CPU time. */
+  /**
+   * Finding a start time to promise to a waiting request is costly. This is how many more such searches may run in the
+   * current allocation interval.
+   */
   searchesLeft = 0;
   nextSerial = 1;
 
@@ -126,7 +136,10 @@ export class SchedulerTable {
     this.changedClients.add(client);
   }
 
-  /** Records that a client has launched a task on an agent. The task may have overtaken waiting requests. */
+  /**
+   * Records that a framework has launched a task on an agent, so that the next pass can check whether it has overtaken
+   * a waiting request. Ignores frameworks whose tasks are all placed by the scheduler.
+   */
   noteLaunch(client: Client, index: number): void {
     if (this.queues.byClient.has(client) || this.onlyPlanned.has(client)) return;
 

@@ -140,7 +140,8 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
   if (changedIds.size > 0) rankRows(cache);
   for (const client of clients) updateStated(state, cache, client);
 
-  // If an agent was added, removed or changed, the requests that keep resources on it must update their claims.
+  // Some requests keep the resources of their finished tasks for reuse. Refresh such a request if one of the agents
+  // concerned was added, removed or changed.
   const keepers =
     changedIds.size === 0
       ? []

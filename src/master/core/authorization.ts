@@ -1,6 +1,8 @@
 /**
- * The permissions that calls of frameworks, agents and operators require, and Mesos' texts for missing permissions.
- * Without ACLs each check is one comparison. Facts: `ActionObject` and its uses in Mesos' master.
+ * The permissions that calls of frameworks, agents and operators require, and the error messages for missing ones,
+ * worded as in Mesos. If no ACLs are configured, each check costs only one comparison.
+ *
+ * Facts: the behaviour follows `ActionObject` and its uses in Mesos' master.
  */
 import { type Acls, aclsToJson } from '../../authorizer/acls.js';
 import { type Action, TASK_USER } from '../../authorizer/actions.js';
@@ -95,9 +97,11 @@ export function isPermitted(state: MasterState, principal: string | null, needed
 const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
 
 /**
- * Whether to run a submitter's tasks under the principal's dedicated task account, because the ACL `run_tasks` forbids
- * the submitter's own user name (`login`) but permits that account. Always false if the ACL permits root, since the
- * tasks could then end up running as root without anyone asking for it.
+ * Whether tasks should run as the principal's dedicated Unix user (`mete-task` in ACLs) instead of the submitter's
+ * login name. They do if the ACL `run_tasks` forbids the login name, but permits the dedicated user.
+ *
+ * The caller then sets the framework's user to root, which selects the agent's default user. So the result is false if
+ * the ACL permits root: the tasks could really run as root, without anyone asking for it.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;

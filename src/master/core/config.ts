@@ -24,15 +24,19 @@ export interface MasterConfig {
    */
   readonly reofferIntervalMs?: number;
   /**
-   * Whether the master paces offers and rotates declined agents (docs/internals/offer-flow.md). Default: true. If
-   * false, offers are sent as in Mesos.
+   * Whether the master rate-limits each framework's offers, and offers a declined agent to the other frameworks before
+   * the same one gets it again (docs/internals/offer-flow.md). Default: true. If false, offers are sent as in Mesos.
    */
   readonly adaptiveOffers?: boolean;
-  /** Whether offers may become optimistic. Default: true. Set it to false to replay a journal from before 0.5.0. */
+  /**
+   * Whether the resources of an unanswered offer may also be offered to other frameworks. Default: true. Set it to
+   * false to replay an event journal that was recorded before 0.5.0.
+   */
   readonly optimisticOffers?: boolean;
   /**
-   * The maximum number of unsolicited offers per second, for all frameworks together. By default it grows with the
-   * number of frameworks (flow/budget.ts). The limit is off if this is 0, or if `allocator.firstOffers` is unlimited.
+   * The maximum number of offers per second that no framework has asked for, summed over all frameworks. By default it
+   * grows with the number of frameworks (flow/budget.ts). There is no limit if this is 0, or if frameworks are to be
+   * offered all agents at once (`allocator.firstOffers` is unlimited).
    */
   readonly offerBudget?: number;
   /** The settings of preemption. If they are absent, no task is preempted. */

@@ -19,8 +19,8 @@ import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
 /**
- * The options for the allocator. With `adaptiveOffers`, the allocator's own limit on a framework's first offers is
- * turned off, because the master paces the offers itself.
+ * The options for the allocator. The allocator can ramp up a framework's offers, starting with a few agents
+ * (`firstOffers`). With `adaptiveOffers` that is turned off, because the master rate-limits offers itself.
  */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;

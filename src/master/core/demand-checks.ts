@@ -1,14 +1,19 @@
 /**
- * The state of two background checks on stated demand: whether frameworks wait while another one holds leases
- * (frameworks/contention.ts), and whether any agent could meet a request (frameworks/unmet-demand.ts).
+ * The state of two background checks on the resources that frameworks have requested:
+ *
+ * - Is a framework waiting while another holds workers (leases) that it could give back? See frameworks/contention.ts.
+ * - Is there a request that no agent could ever meet? See frameworks/unmet-demand.ts.
  */
 import type { LinkId } from '../../base/core.js';
 
-/** The state for notifying lease holders that other frameworks wait (frameworks/contention.ts). */
+/**
+ * The state for telling frameworks that others are waiting, so that they return their leases early. A lease is a worker
+ * task that runs a program's calls one after another. See frameworks/contention.ts.
+ */
 interface Contention<Framework> {
   /**
-   * The frameworks that hold leases. For each, the value records whether it was last told that others are waiting, and
-   * on which connection.
+   * The frameworks that hold leases (reusable worker tasks), each with its latest notification: the connection on which
+   * it was sent, and whether it said that other frameworks are waiting.
    */
   readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
   /** The frameworks that may be waiting for resources. A check removes each framework that it finds satisfied. */
@@ -16,12 +21,15 @@ interface Contention<Framework> {
   dueMs: number;
 }
 
-/** Frameworks whose stated demand is to be compared with the agents; see frameworks/unmet-demand.ts. */
+/**
+ * The state of the background check that warns frameworks of requests that even an idle cluster could not meet
+ * (frameworks/unmet-demand.ts).
+ */
 export interface DemandChecks<Framework extends object> {
   /** The frameworks that have yet to be checked, first in, first out. */
   readonly waiting: Set<Framework>;
   checkedMs: number;
-  /** The unmet requests that were last reported to each framework, as JSON. */
+  /** The unsatisfiable requests of which each framework was last warned, as JSON. */
   readonly reported: WeakMap<Framework, string>;
   /**
    * The id of an agent that was large enough for a recently checked request. The next check tries this agent first, to

@@ -153,7 +153,7 @@ export type MasterEvent =
       /** The new executor that this launch would have started; null if it would have started none. */
       readonly executorId: ExecutorId | null;
       readonly bytes: number;
-      /** Why the agent cannot receive the tasks, with the field; absent in journals of older versions. */
+      /** The error message, which names the field at fault. Absent in events that older versions have recorded. */
       readonly reason?: string;
     }
   /** A framework's call is delayed by its rate limit. The call itself arrives later, as `MessageReceived`. */

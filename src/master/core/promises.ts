@@ -29,7 +29,10 @@ export function recoverPromises({ allocator, settings, promises }: MasterState, 
   promises.storedJson = JSON.stringify(stored);
 }
 
-/** Schedules a write of the promises, if there are or were any. Call it after each allocation. */
+/**
+ * Schedules a registry write of the start times promised to waiting jobs, unless there are none to store or to clear.
+ * Call it after each allocation.
+ */
 export function watchPromises({ allocator, promises, nowMs }: MasterState, effects: MasterEffect[]): void {
   if (promises.isTimerSet || (promises.storedJson === NO_PROMISES && !allocator.queue.hasPromises())) return;
 

@@ -1,7 +1,8 @@
 /**
  * Recovery of a newly elected master from the registry. Tasks and frameworks are not in the registry: they become known
  * when agents and frameworks reregister. Until the registry is read, connections are closed so that clients retry.
- * Facts: `recover`, `_recover`, `recoveredSlavesTimeout` of Mesos' master.
+ *
+ * Facts: the behaviour follows the functions `recover`, `_recover` and `recoveredSlavesTimeout` of Mesos' master.
  */
 import type { Registry } from '../../protocol/stored/registry.js';
 import { restoreRegistry } from '../../protocol/stored/registry-snapshot.js';

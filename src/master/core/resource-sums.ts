@@ -33,8 +33,8 @@ function addAmount(amounts: Map<string, number>, name: string, milli: number): v
 }
 
 /**
- * Returns the sums with the shared volumes included. `all` computes the full resources, and is called only if there are
- * shared volumes.
+ * Returns the sums plus the shared volumes, each counted once however many tasks use it. The volumes are taken from
+ * `all`, which lists all the summed resources, and is called only if there are shared volumes.
  */
 export function withShared(sums: Sums, all: () => Resources): Sums {
   if (sums.shared === 0) return sums;
@@ -51,7 +51,7 @@ export function multiplied({ lots }: Resources, count: number): Resources | null
   return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
 }
 
-/** Amounts of divisible scalars, by the key of their descriptor. */
+/** Sums of numeric resources such as cpus, in thousandths: one for each descriptor (name, reservation and so on). */
 type Scalars = Map<string, { readonly descriptor: Descriptor; milli: number }>;
 
 /** Adds a lot to the sums. Returns false, and adds nothing, for ranges, sets and indivisible disks. */

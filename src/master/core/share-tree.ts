@@ -111,8 +111,8 @@ export class ShareTree {
   }
 
   /**
-   * Whether leaf `a` is served before leaf `b` in fair-share order. At equal shares, the leaf with fewer grants is
-   * first.
+   * Whether the framework at leaf `a` of the tree is served before the one at leaf `b`. The smaller share comes first.
+   * In a tie, the one that was allocated resources fewer times (`grantsA`, `grantsB`) comes first.
    */
   isBefore(held: HeldByNode, a: number, grantsA: number, b: number, grantsB: number): boolean {
     const one = this.paths[a]!;

@@ -78,14 +78,17 @@ export interface Framework {
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
   readonly executors: Set<Executor>;
-  /** The exclusive offers. */
+  /** The unanswered offers that are exclusive: no other framework can take their resources. */
   readonly offers: Set<Offer>;
   readonly optimisticOffers: Set<Offer>;
   /** When the framework last got an offer; null if this master has made it none. */
   lastOfferMs: number | null;
   readonly offerHistory: OfferHistory;
   readonly offerState: OfferState<Offer>;
-  /** By role: the state for pacing the framework's offers (flow/recipients.ts). Roles with stated demand have none. */
+  /**
+   * By role: the state for rate-limiting the framework's offers (flow/recipients.ts). There is no entry for a role in
+   * which the framework has said what it needs.
+   */
   readonly recipients: Map<string, Recipient>;
   /** When the framework's latest call arrived. */
   lastCallMs: number;
@@ -140,7 +143,7 @@ export interface Agent {
   unavailability: UnavailabilityMessage | null;
   readonly tasks: TaskList<Task>;
   readonly executors: Map<FrameworkId, Map<ExecutorId, Executor>>;
-  /** The exclusive offers. */
+  /** The unanswered offers that are exclusive: no other framework can take their resources. */
   readonly offers: Set<Offer>;
   readonly optimisticOffers: Set<Offer>;
   readonly inverseOffers: Set<InverseOffer>;
@@ -192,14 +195,14 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The table of offers in which the allocator returned this offer. It lets the master hand back declined offers in
-   * bulk. Null if the master has trimmed the offer, so that the table no longer matches.
+   * The allocator returns the offers of a run as one table; this is the table that contains this offer. With it, the
+   * master can hand back declined offers in bulk. Null if the master has since removed resources from the offer.
    */
   readonly rows: OfferRows | null;
   /** The offer's index in `rows`. */
   readonly row: number;
   readonly madeMs: number;
-  /** Whether the offer was made to a client with stated demand or a queue. */
+  /** Whether the framework asked for this offer, by stating what it needs or by queueing a job's request. */
   readonly isForDemand: boolean;
   /**
    * Whether the offer is optimistic: its resources are also offered to others. Its framework and agent then list it in
@@ -227,7 +230,10 @@ export interface InverseOffer {
   readonly agent: Agent;
   readonly unavailability: UnavailabilityMessage;
   readonly madeMs: number;
-  /** Set if this is a preemption notice. The allocator knows only the inverse offers for maintenance. */
+  /**
+   * Set if this inverse offer announces a preemption rather than maintenance. The master tracks such notices itself,
+   * since the allocator knows only about maintenance.
+   */
   readonly notice?: { readonly resources: Resources; isAccepted: boolean };
 }
 
@@ -260,8 +266,8 @@ export interface Task extends Listed<Task>, UpdateUuid {
    */
   endedMs: number | null;
   /**
-   * The launch time by the master's clock, for a job's task that an agent has reported. (`startedMs` of such a task
-   * comes from the agent's clock.) Null for all other tasks.
+   * When a master launched the task. Set only for a job's task that this master learned of from an agent, as after a
+   * failover. Its `startedMs` is then on the agent's clock, and cannot be compared with the job's own times.
    */
   launchedMs: number | null;
   /** How this master learned of the task. Set to null once the task has been passed to the history. */
@@ -278,7 +284,10 @@ export interface Task extends Listed<Task>, UpdateUuid {
   latestEndMs?: number | undefined;
 }
 
-/** How this master learned of a task. A task that an agent has reported may already be in the history. */
+/**
+ * How this master learned of a task: by launching it, or from an agent's report. A reported task may already have been
+ * written to the task history on disk.
+ */
 export type TaskOrigin = 'launched' | 'reportedRunning' | 'reportedEnded';
 
 export interface EndedTask {
@@ -287,13 +296,13 @@ export interface EndedTask {
   readonly origin: TaskOrigin;
 }
 
-/** The collection of completed tasks from reregistered agents; see agents/completed-tasks.ts. */
+/** The progress of fetching completed tasks from the agents after a failover (agents/completed-tasks.ts). */
 export interface Reports {
   /** The agents that have yet to be asked for their completed tasks. */
   readonly unrequested: Set<AgentId>;
   /** The agents that were asked, and have yet to respond. They are no longer in `unrequested`. */
   readonly requested: Set<AgentId>;
-  /** Reported tasks that have not been added to their frameworks' `completedTasks` yet. */
+  /** The completed tasks that agents have sent, waiting to be added to their frameworks' `completedTasks`. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
   /**
    * The completed tasks of jobs that agents have reported, kept until the job controllers fetch them. Null unless the
@@ -319,7 +328,7 @@ export interface Draining {
 export interface Removals {
   /** For each waiting agent: the message that the status updates of its tasks will have. */
   readonly waiting: Map<AgentId, string>;
-  /** Earliest time to mark the next agent. */
+  /** The earliest time at which the rate limit allows the next agent to be marked unreachable. */
   nextAtMs: number;
   timerSet: boolean;
 }
@@ -368,7 +377,10 @@ export interface MasterState {
   recoveredCount: number;
   /** The principals to which the ids of agents belong. */
   readonly agentPrincipals: Map<AgentId, string>;
-  /** The identity tokens and volumes of all agents that are not marked gone. Only agents/record.ts changes this. */
+  /**
+   * For each agent that is not marked gone: its volumes, and the random tokens that tell its work directory from a
+   * copy. Only agents/record.ts changes this.
+   */
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
   readonly unreachableAgents: Map<AgentId, number>;
@@ -409,9 +421,9 @@ export interface MasterState {
   readonly transitions: Map<AgentId, AgentTransition>;
   /** What to do after each write to the registry, in the order of the writes. */
   readonly stores: Map<number, Continuation>;
-  /** The exclusive offers of all frameworks, oldest first. */
+  /** All unanswered offers that are exclusive (no other framework can take their resources), oldest first. */
   readonly offers: Map<OfferId, Offer>;
-  /** The frameworks with exclusive offers that are not for stated demand. */
+  /** The frameworks that tie up resources in exclusive offers which they did not ask for (see `Offer.isForDemand`). */
   readonly offered: Set<Framework>;
   readonly optimistic: OptimisticState<Agent, Framework, Offer>;
   readonly inverseOffers: Map<OfferId, InverseOffer>;
@@ -430,11 +442,11 @@ export interface MasterState {
   isRegistryGcScheduled: boolean;
   /** When the timer for the next allocation run fires. */
   allocateAtMs: number;
-  /** When the past use of roles was last stored. */
+  /** When the roles' historical resource usage was last written to the registry. */
   usagesStoredMs: number;
   /**
-   * The state for storing promises in the registry: the JSON that was last written, and the earliest time of the next
-   * write.
+   * The state for saving the start times promised to waiting jobs in the registry: the JSON that was last written, and
+   * the earliest time of the next write.
    */
   readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
   /** When an extra allocation run will offer newly released resources; Infinity if no such run is scheduled. */
@@ -443,13 +455,13 @@ export interface MasterState {
   allocatedMs: number;
   /** When the timer for offer timeouts fires; Infinity if it is not set. */
   offersAtMs: number;
-  /** The master's records for the scheduler. */
+  /** The deadlines and offers that the master tracks for the scheduler, the part of the allocator that places jobs. */
   readonly scheduled: {
-    /** When the earliest backfill offer expires. */
+    /** The next time at which a backfill offer must be rescinded, because a waiting request needs its resources. */
     gapsEndMs: number;
     /** When the end times of running tasks are next estimated. */
     expectEndsAtMs: number;
-    /** The open offers of the scheduler, by the serial number of their request. No set is empty. */
+    /** The unanswered offers that the scheduler has made, by the serial number of their request. No set is empty. */
     readonly offers: Map<number, Set<Offer>>;
   };
 }

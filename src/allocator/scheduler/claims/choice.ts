@@ -85,8 +85,9 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
 }
 
 /**
- * Lists the agents' time slots that are free by the gang's start time (`fromMs`), latest first. The gang prefers agents
- * that become free just in time, which leaves agents that are free earlier to other requests.
+ * Lists where a gang's tasks could run at its start time (`fromMs`), with the capacity that becomes free last listed
+ * first. For a start at 12:00, an agent that is free from 11:55 is better than one that is free from 10:00, which other
+ * requests can then have.
  */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
   const group = groupOf(search.taskClass, last.row);
@@ -113,8 +114,9 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * The earliest time at which the role has enough quota left for the claim's tasks. Other claims need quota too, and can
- * delay this time. But they cannot delay it beyond the start time that this claim already has.
+ * The earliest time at which the role has enough quota for the claim's tasks, after setting aside the quota that other
+ * claims need. Other claims cannot postpone a start that is already planned: if it is planned for 12:00, and the quota
+ * suffices from 11:00 without them but from 13:00 with them, the result is 12:00.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -124,7 +126,7 @@ function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Sh
   return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
 }
 
-/** Merges these placements into the shape of one large task, so that their total can be checked against quota. */
+/** Describes all the placed tasks as one large task, so that the quota checks for one task apply to their total. */
 function shapeOn(cache: SchedulerCache, taskClass: TaskClass, placements: readonly Placement[]): Shape {
   const amounts = amountsOn(cache, taskClass, placements);
   return { ...taskClass, amounts, least: amounts, layout: null, gangSize: 1 };
@@ -143,7 +145,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const unplaced = { placements: [], fromMs: Infinity, isPromised: false };
   if (last === undefined) return { ...unplaced, lacksQuota: leastMs > 0 && !isUncertain };
 
-  // With a layout, the quota needed depends on the size of the chosen agents, so check it again.
+  // A request with per-agent requirements (`layout`) may take whole agents, and then needs more quota on larger ones.
+  // So check the quota again, now that the agents are chosen.
   const sized =
     taskClass.layout === null || isUncertain ? null : shapeOn(cache, taskClass, placementsOf(soonest, count));
   if (sized !== null && exceedsLimit(cache, sized)) return { ...unplaced, lacksQuota: true };
@@ -151,8 +154,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(cache, claim, sized, nowMs);
   const lacksQuota = quotaMs > 0;
 
-  // If the request fits now, `last.startMs` and `quotaMs` are both 0. The claim then gets a start time no later than
-  // now, so that the request starts in this pass.
+  // The tasks can start once both the agents and the quota are available. Both times are 0 if the request fits already.
+  // In that case use the current time (or the claim's start, if earlier), so that it starts in this pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
     const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
@@ -165,7 +168,10 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
-/** Gives a claim the chosen agents and start time. This may displace claims of lower tiers; returns their agents. */
+/**
+ * Assigns the chosen agents and start time to a claim. A lower-priority claim that holds one of these agents loses all
+ * its agents. Returns the agents that other claims have lost.
+ */
 function apply(
   { clockMs }: AllocatorState,
   cache: SchedulerCache,
@@ -186,7 +192,8 @@ function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: re
 }
 
 /**
- * Creates a claim for the class's first request. This may displace claims of lower tiers; returns their agents.
+ * Starts keeping resources free for the first request of the task class, by creating a claim. Returns the agents that
+ * lower-priority claims have lost as a result.
  *
  * In a large cluster, the agents in `likely` are tried first, to avoid a full search. `reviseClaims` looks for better
  * agents later.
@@ -208,13 +215,19 @@ export function beginClaim(
   return lost;
 }
 
-/** The agents and start time that a claim for the class's first request would get; null if the time is unknown. */
+/**
+ * Finds when and where the first request of the task class could start if resources were kept free for it from now on.
+ * This is a dry run: it claims nothing. Returns null if the start time cannot be predicted.
+ */
 export function findPromise(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): Choice | null {
   const choice = choose(state, cache, newClaim('start', taskClass.entries[0]!, state.clockMs), cache.rows);
   return choice.fromMs === Infinity ? null : choice;
 }
 
-/** Creates the claim that `findPromise` has found. This may displace claims of lower tiers; returns their agents. */
+/**
+ * Claims the agents that `findPromise` has chosen, for the start time that it has found. Returns the agents that
+ * lower-priority claims have lost as a result.
+ */
 export function beginPromise(
   state: AllocatorState,
   cache: SchedulerCache,

@@ -35,8 +35,8 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
 }
 
 /**
- * The sort key of a claim: the time at which its request began to wait. If some tasks of the request have already
- * started, the key is the claim's creation time instead.
+ * The time by which claims are sorted, so that the longest wait comes first. Normally it is when the request began to
+ * wait. If some of the request's tasks have already started, the wait counts only from the creation of the claim.
  */
 function waitsSinceMs({ owner, sinceMs }: Claim): number {
   return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
@@ -75,7 +75,7 @@ export function hasParts({ parts }: Claim, placements: readonly Placement[]): bo
   );
 }
 
-/** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
+/** Sets the agents on which the claim keeps resources free. REQUIRES: the claim's start time (`fromMs`) is set. */
 export function setParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): void {
   for (const row of replaceParts(cache, claim, placements)) updateKept(cache, row);
 }
@@ -100,11 +100,14 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
   return lost;
 }
 
-/** Replaces the agents of a claim, without recomputing `ClaimPart.kept`. Returns the affected agents. */
+/**
+ * Replaces the agents of a claim, and returns the affected agents. The caller must then recompute how much is kept free
+ * on each of them (`updateKept`).
+ */
 function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
-  // A claim for a restart or a successor task reuses its records for agents on which its number of tasks is unchanged.
-  // Recomputing them is costly on an agent with many services. A `start` claim cannot reuse its records, because they
-  // depend on its start time.
+  // Reuse the claim's per-agent records (`parts`) where the number of tasks is unchanged, because recomputing them is
+  // costly on an agent with many services. The exception is a claim for a waiting request (`start`): its records also
+  // depend on its start time, which may have changed.
   const before = claim.parts;
   const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
   const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
@@ -126,9 +129,9 @@ function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly 
 }
 
 /**
- * Creates or updates the claims that keep the resources of a request's finished tasks. One claim is for instances that
- * will restart (`keptOn`), and one is for the request's next tasks (`endedOn`). Removed and unsuitable agents are
- * skipped. `updateCache` computes the claimed amounts later.
+ * Keeps other jobs from taking the resources that a request's finished tasks have released. This takes two claims: one
+ * for instances that will restart (`keptOn`), and one for the request's next tasks (`endedOn`). Removed and unsuitable
+ * agents are skipped. `updateCache` computes the claimed amounts later.
  */
 export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
@@ -149,9 +152,9 @@ export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: E
 }
 
 /**
- * The order in which the claims on an agent get its free resources, lowest value first. Claims on the resources of
- * finished tasks come before the claim of a waiting request (`start`), unless that request has a higher tier in the
- * same role.
+ * Ranks the claims that compete for an agent's free resources; the lowest value is served first. A job that will reuse
+ * the resources of its finished tasks (0) comes before a request that waits to start (1). But that job comes last (2)
+ * if the waiting request has a higher priority tier in the same role.
  */
 function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
   if (claim.kind === 'start') return 1;

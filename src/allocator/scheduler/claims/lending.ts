@@ -48,14 +48,18 @@ function afterLimits(cache: SchedulerCache): SchedulerCache {
   return { ...cache, free, quotas: new Map([...cache.quotas].map(([role, quota]) => [role, later.get(quota)!])) };
 }
 
-/** Updates `isLending` of these claims. The claim of a service never lends, since services rank above batch work. */
+/**
+ * Decides for each claim whether short jobs may borrow its idle resources (`isLending`). Resources that are claimed for
+ * a service are never lent, since services rank above batch work.
+ */
 export function updateLending({ scheduler }: AllocatorState, cache: SchedulerCache, claims: Iterable<Claim>): void {
   let later: SchedulerCache | undefined;
   const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
     const taskClass = owner.taskClass!;
 
-    // A gang needs all its claimed agents, so one blocked agent blocks it. A single task may have claimed two agents
-    // but needs only one, so both must be blocked.
+    // An agent is blocked if the claim must wait there for a task without a time limit. A gang needs all its agents, so
+    // one blocked agent holds it up. A single task may have claimed two agents, and is held up only if both are
+    // blocked.
     const blocked = parts.filter((part) => isBlocked(cache, part)).length;
     if (blocked > 0 && (taskClass.gangSize > 1 || blocked === parts.length)) return true;
 

@@ -1,6 +1,7 @@
 /**
- * Keeps promised starts across a failover. The master stores them, and the next leader turns them into claims again.
- * Agents reregister one by one, so such a claim keeps its time and holds each agent as it returns.
+ * Preserves the start times that were promised to waiting jobs across a failover. The master stores each time with its
+ * agents, and the next leader claims those agents again. Agents reregister one by one, so each is added to the claim
+ * when it returns, while the promised time is kept.
  */
 import type { AllocatorState } from '../../state.js';
 import type { SchedulerCache, Claim, Entry, Placement, Row } from '../model.js';
@@ -44,7 +45,10 @@ export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStar
   return promises;
 }
 
-/** Restores the promised starts of the previous leader. Their agents have `waitMs` to reregister. */
+/**
+ * Restores the start times that the previous leader promised to waiting jobs. The agents on which these jobs are to
+ * start have `waitMs` to reregister.
+ */
 export function recoverPromises(
   { scheduler, clockMs }: AllocatorState,
   promises: readonly PromisedStart[],
@@ -61,9 +65,10 @@ export function recoverPromises(
 }
 
 /**
- * Turns recovered promises into claims on the agents that have reregistered. Returns the agents of promises whose
- * request has not been resubmitted yet. The size of such a request is unknown, so the pass must start nothing on these
- * agents.
+ * After a failover, claims agents again for the jobs to which the previous leader promised a start time.
+ *
+ * Returns the agents on which this pass must start nothing. They were promised to a job that has not resubmitted its
+ * request yet, so the scheduler does not know how much to keep free there.
  */
 export function keepRecoveredPromises(state: AllocatorState, cache: SchedulerCache): Row[] {
   const { scheduler, clockMs } = state;

@@ -1,6 +1,7 @@
 /**
- * Tracks when resources in use become free. These ends come from the scheduler's offers, from time limits of tasks, and
- * from estimates. Resources without an end may be held for ever.
+ * Tracks when resources in use will become free, so that start times can be predicted. Such a time (an "end") comes
+ * from the duration for which the resources were offered, from a task's time limit, or from an estimate. Resources
+ * without an end may be held for ever.
  */
 import { addQuantities, NO_QUANTITIES, subtractQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';

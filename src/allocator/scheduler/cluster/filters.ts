@@ -39,8 +39,8 @@ export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Ro
   const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
-  // A service with a restart claim on this agent ignores other services' claims on its ports. Otherwise two services
-  // that claim the same port would block each other.
+  // If resources are kept on this agent for this service's own restart, it may take its ports even if they are also
+  // kept for another service. Otherwise two restarting services that need the same port would block each other.
   const hasPlace = parts.some(({ claim }) => claim.kind === 'place' && claim.owner === entries[0]);
   return ports.every((port) => hasPort(agent.available, port) && (hasPlace || !isKept(port)));
 }
@@ -78,21 +78,24 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
 }
 
 /**
- * Whether the claim accepts tasks of this shape as borrowers. A request that may preempt lends only to tasks that it
- * could preempt, so that it can get the resources back.
+ * Whether such a task is eligible to borrow the claim's idle resources. If the claim's owner is allowed to preempt,
+ * only tasks that it could preempt are eligible, so that it can get the resources back.
  */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
   return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
 }
 
-/** Whether a task may use claimed resources: it ends before the claim's start (backfill), or the claim lends to it. */
+/**
+ * Whether a task may run on resources that are kept free for another request. It must end before that request starts
+ * (backfill). If that start time is unknown, the claim must be open to borrowers, and the task must be short.
+ */
 export function mayBorrow(claim: Claim, shape: Shape, nowMs: number, durationMs: number): boolean {
   const { fromMs, isLending } = claim;
   const isShort = fromMs < Infinity ? nowMs + durationMs <= fromMs : isLending && durationMs <= LONGEST_LOAN_MS;
   return isShort && admits(claim, shape);
 }
 
-/** Whether the claim forbids the class's first request to use the claimed resources now. */
+/** Whether the resources that this claim keeps free are currently off limits to the task class's first request. */
 export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: number): boolean {
   const head = entries[0]!;
   if (claim.owner === head) return claim.kind === 'successor';
@@ -100,7 +103,10 @@ export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: n
   return !mayBorrow(claim, head.shape, nowMs, durationMs) && !outranks(head, claim.owner);
 }
 
-/** The agent's free amount at index `at` of its pool vector, minus claimed resources that this class may not use. */
+/**
+ * How much of one resource the task class can use on the agent now: the free amount (`row.free[at]`), minus what claims
+ * keep from this class.
+ */
 export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: number): number {
   let amount = row.free[at]!;
   for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, taskClass, nowMs)) amount -= kept[at]!;
@@ -234,8 +240,8 @@ export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolea
 }
 
 /**
- * Whether these tasks do not fit on the agent for lack of a special resource, which is anything but cpus and memory
- * (GPUs, for example). Resources that the optional shape `except` also needs are not checked.
+ * Whether the agent has too little free of a special resource for this many tasks. Special means anything but cpus and
+ * memory, such as GPUs. If `except` describes another task, the resources that it needs too are not checked.
  */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
@@ -245,8 +251,9 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Use the requested amount, even for a job that takes whole agents. If all of the agent's GPUs counted as needed,
-    // one busy GPU would mark the job as waiting for GPUs, and other jobs could keep taking the cpus that it needs.
+    // Compare with the requested amount, even if the job takes whole agents. Suppose it requests 1 GPU, and 1 of the
+    // agent's 4 is busy. If all 4 counted as needed, the job would seem to wait for GPUs rather than cpus, and other
+    // jobs could keep taking the cpus that it needs.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }

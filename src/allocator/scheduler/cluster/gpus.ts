@@ -22,12 +22,18 @@ export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
   return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
 }
 
-/** The agent's total of GPUs with the required model, in thousandths. REQUIRES: `usesSomeGpus`. */
+/**
+ * How many GPUs of the required model the agent has, free or not, in thousandths (2 GPUs are 2000). REQUIRES: only some
+ * of its GPUs have that model (`usesSomeGpus`).
+ */
 export function gpusOfModel({ gpuModel }: Shape, { gpus }: Row): number {
   return 1000 * matching(gpus!, gpuModel!).length;
 }
 
-/** The GPUs of the required model that are certainly free, in thousandths. REQUIRES: `usesSomeGpus`. */
+/**
+ * How many GPUs of the required model are certainly free on the agent, in thousandths. A GPU that is allocated, but not
+ * yet reported as busy, is assumed to have that model. REQUIRES: only some GPUs have it (`usesSomeGpus`).
+ */
 export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, { gpus, total, free }: Row): number {
   let allocated = 0;
   for (let at = names.indexOf('gpus'); at < total.length; at += names.length) allocated += total[at]! - free[at]!;

@@ -5,7 +5,11 @@
 import type { SchedulerCache, Row, Shape } from '../model.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** The smallest amount of the resource `shape.kinds[at]` that a request with a layout takes if it uses this agent. */
+/**
+ * The least that a request takes of one resource on this agent, however few tasks it runs there. For exclusive use,
+ * that is all of it except what services use. `at` is the resource's index in `shape.kinds`. REQUIRES: `shape.layout`
+ * is set.
+ */
 function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): number {
   const least = shape.least[at]!;
   if (!shape.layout!.isWhole[at]!) return least;
@@ -14,7 +18,7 @@ function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): n
   return Math.max(least, sumOf(row.total, poolsFor(cache, shape, row), kind) - row.services[kind]!);
 }
 
-/** The amount of the resource `shape.kinds[at]` that this number of tasks takes on the agent. */
+/** How much of one resource this many tasks take on the agent. `at` is the resource's index in `shape.kinds`. */
 export function needOn(cache: SchedulerCache, shape: Shape, row: Row, at: number, tasks: number): number {
   const ofTasks = tasks * shape.amounts[at]!;
   return shape.layout === null || tasks === 0 ? ofTasks : Math.max(ofTasks, minimumOn(cache, shape, row, at));

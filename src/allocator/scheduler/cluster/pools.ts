@@ -47,7 +47,10 @@ function mayUse({ role, framework }: Client, pool: string): boolean {
 
 const FIRST_POOL: readonly number[] = [0];
 
-/** The pools that a shape may use on an agent, as offsets into a pool vector. Reserved pools are used first. */
+/**
+ * Which parts (pools) of an agent's resources the tasks may use: first the reservations open to their role, then the
+ * unreserved resources. Each pool is given as the index at which its amounts begin in arrays such as `Row.free`.
+ */
 export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }: Row): readonly number[] {
   if (pools.length === 1) return FIRST_POOL;
 
@@ -55,14 +58,20 @@ export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }
   return [...reserved, 0];
 }
 
-/** Sums the amounts of one resource (`kind`) over the given pools of a pool vector. */
+/**
+ * Sums one resource (`kind`) over some of an agent's pools: for example, its unreserved cpus plus the cpus reserved for
+ * one role. `vector` is an array such as `Row.free`, and `pools` comes from `poolsFor`.
+ */
 export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
   let sum = 0;
   for (const pool of pools) sum += vector[pool + kind]!;
   return sum;
 }
 
-/** Sums the amounts of one resource (`kind`) over all pools of a pool vector. */
+/**
+ * An agent's amount of one resource (`kind`), reserved and unreserved together. `vector` is an array such as
+ * `Row.free`, and `kinds` is the number of resource names.
+ */
 export function sumOfPools(vector: readonly number[], kind: number, kinds: number): number {
   let sum = 0;
   for (let at = kind; at < vector.length; at += kinds) sum += vector[at]!;
@@ -77,7 +86,10 @@ export function keyOf(pool: string, name: string): string {
   return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;
 }
 
-/** The map key of a lot (see `keyOf`). Null for resources that the scheduler does not place, such as volumes. */
+/**
+ * The map key under which a resource is counted, such as `cpus`, or `(ads) cpus` if it is reserved for the role `ads`.
+ * Null for resources that the scheduler does not place, such as volumes.
+ */
 export function keyOfLot(lot: Lot): string | null {
   return isPlain(lot) ? keyOf(poolOf(lot.descriptor), lot.descriptor.name) : null;
 }
@@ -89,7 +101,7 @@ export function amountAt({ lots }: Resources, key: string): number {
   return sum;
 }
 
-/** The amounts that tasks can use, by pool and name. */
+/** Sums resources by reservation and name (see `keyOf`). Omits what the scheduler does not place, such as volumes. */
 export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
   const amounts = new Map<string, number>();
   for (const lot of lots) {

@@ -99,10 +99,11 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
 }
 
 /**
- * Lists the other claims for which this request must leave quota unused if it starts at `startMs`.
+ * A request that starts at `startMs` must not use up quota that is being saved for other waiting requests. This lists
+ * the claims of those requests.
  *
- * These are all claims with a known start time. If the request has no known start time itself, older claims that wait
- * for quota are included too. Claims of lower tiers, and claims from which the request may borrow, are left out.
+ * A claim counts if its start time is known. An older claim that waits for quota counts too, unless this request has a
+ * known start time itself. Claims of lower priority tiers, and claims from which it may borrow, never count.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -143,8 +144,8 @@ export function quotaLeftOf(cache: SchedulerCache, shape: Shape, claims: readonl
 export function quotaLeftNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
-  // Once the start time of its own claim has come, the request need not leave quota for other claims. The quota was
-  // saved for this request: every task that started after the claim was made had to leave it unused.
+  // A request whose planned start time has come may use all the remaining quota, whatever other requests have claimed.
+  // That quota was saved for it: every task that started since it made its claim had to leave the quota unused.
   const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
   return quotaLeftOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));

@@ -61,7 +61,7 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   addToSums(cache, row, 1);
 
   // Retry waiting requests on this agent if resources became free, or if the agent or its services changed. Even a new
-  // service can help: a request for a whole agent waits for all resources except those of services.
+  // service can help: a request for a whole 16-cpu agent needs only 14 free cpus once 2 are known to run a service.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;
@@ -149,13 +149,13 @@ function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row[
   });
 }
 
-/** The resources that are free once all tasks with a time limit have ended, as a pool vector. */
+/** What the agent will have free once all its tasks with a time limit have ended. Indexed like `Row.free`. */
 export function freeAfterLimits({ free, ends }: Row): number[] {
   if (ends.length === 0) return free;
   return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));
 }
 
-/** Subtracts the resources of starting tasks from an agent row, and records when the tasks end. */
+/** Subtracts the resources of starting tasks from the cached state of their agent, and records when the tasks end. */
 export function takeFrom(cache: SchedulerCache, row: Row, end: RowEnd): void {
   const { amounts, endMs, quota } = end;
   addToSums(cache, row, -1);

@@ -26,7 +26,7 @@ const ANY_CLIENT: ClientTest = () => true;
 /** A role or a client with its current share. */
 interface Party {
   readonly node: TreeNode;
-  /** The share, including the tasks that this scan has started and that the engine does not know about yet. */
+  /** The share, including the tasks that this scan has placed but not yet recorded in the allocator. */
   share: number;
   readonly weight: number;
   /** The client that this node stands for; null if the node is a role. */
@@ -71,16 +71,16 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Repeat the check without the competitors that have offer filters on all of these agents, since they would not be
-    // offered the agents anyway. Reading filters is costly, so this check comes last.
+    // Repeat the check without the frameworks that have recently declined all of these agents, since their offer
+    // filters keep the agents from them anyway. Reading the filters is costly, so this check comes last.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
   }
 
   /**
-   * Whether a competitor has overtaken the class's first request since the last complete pass. That means the
-   * competitor comes later in fair-share order, but has launched a task on an agent that the request could use.
+   * Whether a framework has jumped the queue since the last complete pass: it comes after the task class's first
+   * request in fair-share order, but has launched a task on an agent that the request could use.
    */
   haveOvertaken(taskClass: TaskClass): boolean {
     const { state, cache } = this;
@@ -96,8 +96,8 @@ export class Competitors {
   }
 
   /**
-   * Whether some competitor has a right to resources before this request, because of its share or priority. `share` is
-   * the dominant share that the request is about to gain, and may be 0.
+   * Whether some framework that waits for offers should be served before this request, because of its share or
+   * priority. `share` is the dominant share that the request would gain by starting, and may be 0.
    */
   areBehind(entry: Entry, share: number): boolean {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
@@ -137,15 +137,15 @@ export class Competitors {
   }
 
   /**
-   * A cheap upper bound for the fraction of the cluster that competitors need to catch up with this request. It assumes
-   * that all other roles and clients compete, and hold nothing.
+   * A cheap upper bound for the fraction of the cluster that other frameworks would need to reach the same share as
+   * this request's owner. It assumes the worst case: all other roles and frameworks want resources, and hold none.
    */
   private deficitAtMost({ client, record }: Entry, share: number): number {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // No bound is known if priorities can override the order of shares. The same holds under hierarchical DRF, where a
-    // share can be negative after unanswered offers are subtracted.
+    // The bound below assumes that only shares decide the order, and that no share is negative. Priorities break the
+    // first assumption. Hierarchical DRF can break the second, once unanswered offers are subtracted from a share.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;
@@ -247,8 +247,9 @@ function isAtLimit(state: AllocatorState, client: Client): boolean {
 }
 
 /**
- * The fraction of the cluster that `sibling` needs to catch up with `own`, whose share is about to rise by `growth`.
- * Within a role, the priority of a queued request counts before shares.
+ * The fraction of the cluster that a competing role or framework (`sibling`) needs to catch up with `own`, whose share
+ * is about to rise by `growth`. Between a job and a framework of the same role, priority decides first: the result is 1
+ * if the framework's priority is higher, and 0 if it is lower.
  */
 function deficitOf(sibling: Party, own: Party, { client, record }: Entry, growth: number): number {
   const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * sibling.weight);

@@ -23,17 +23,17 @@ interface QueueNode {
   readonly children: Heap<QueueNode> | null;
   readonly cursor: Cursor | null;
   /**
-   * When tasks start, `share` grows by their dominant share times this factor. The factor is 1 / weight, or 0 for the
-   * node of a tier.
+   * How fast `share` rises when tasks start: 1 / weight. With weight 2, tasks that take 10 % of the cluster add 0.05.
+   * It is 0 for a node that stands for a priority tier, since tiers have a fixed order.
    */
   readonly growth: number;
   readonly servedMs: number;
   share: number;
-  /** Computes `share` for a role under a custom sorter; otherwise null. */
+  /** The function that computes `share`, if this node is a role and a custom role sorter is configured; else null. */
   key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
-  /** The smallest share among the children whose request did not fit in this scan. */
+  /** The smallest share of any child node below which a request has failed to fit in this scan. */
   leastPassed: number;
   /**
    * Whether this tier's heap of users is out of order. A user has the same share in all tiers, so starting a task in
@@ -102,8 +102,8 @@ export class FairQueue<T extends Waiting = Entry> {
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // A custom sorter is applied only if the caller provides the resource names. Preemption omits them on purpose,
-        // because it always orders roles by dominant share.
+        // A custom role sorter needs the resource names (`cache.names`). Preemption leaves them out on purpose to turn
+        // that sorter off, because it always orders roles by dominant share.
         if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);
@@ -182,8 +182,8 @@ export class FairQueue<T extends Waiting = Entry> {
   }
 
   /**
-   * Records that the current request does not fit. Returns whether a user or role with a smaller share also has a
-   * request that did not fit.
+   * Records that the current request does not fit. Returns whether someone more entitled is waiting too: a user or role
+   * with a smaller share, whose request did not fit either.
    */
   pass(): boolean {
     let isBehind = false;
@@ -194,7 +194,7 @@ export class FairQueue<T extends Waiting = Entry> {
     return isBehind;
   }
 
-  /** The task classes that the cursors have moved past. */
+  /** The task classes that the iteration has examined and left waiting, from the queues of all users. */
   passedClasses(): TaskClass[] {
     const classes: TaskClass[] = [];
     for (const { queue, at } of this.cursors) {

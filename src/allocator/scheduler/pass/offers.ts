@@ -31,7 +31,7 @@ interface Start {
   readonly entry: Entry;
   readonly row: Row;
   tasks: number;
-  /** The resources that the tasks take, as a pool vector. */
+  /** The resources that the tasks take on the agent. Indexed like `Row.free`. */
   readonly amounts: number[];
 }
 
@@ -73,8 +73,8 @@ export class Starts {
   }
 
   /**
-   * Makes offers for the tasks that were placed since the last call. Their resources then count for the clients'
-   * shares.
+   * Makes offers for the tasks that were placed since the last call. From then on, the offered resources count towards
+   * the dominant shares of the frameworks that receive them.
    */
   book(): void {
     for (const [entry, starts] of this.byEntry) this.offer(entry, starts);
@@ -116,8 +116,8 @@ export class Starts {
   }
 
   /**
-   * Sends the engine the remaining demand of clients served in this pass. Call it after the last offer of the
-   * pass.
+   * Tells the engine, which makes the ordinary offers, what the frameworks served in this pass still need. Call it
+   * after the last offer of the pass.
    */
   finish(): void {
     const { state } = this;
@@ -125,7 +125,8 @@ export class Starts {
       if (state.scheduler.queues.byClient.has(client)) continue;
 
       if (state.scheduler.onlyPlanned.has(client)) {
-        // The engine serves none of this client's requests, so it needs no new demand.
+        // The scheduler places all requests of this framework, so the engine that makes ordinary offers need not be
+        // told what is left of them.
         updatePriority(state, client);
         state.scheduler.touchClient(client);
         continue;
@@ -189,8 +190,8 @@ export class Starts {
       ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
-    // Only an offer for a job omits the fixed ports of all other jobs. An offer to a framework keeps them: stated
-    // demand cannot name port numbers, so the framework might need any of these ports.
+    // Keep port numbers that other jobs require, such as 8080, out of an offer for a job, on whichever agent. Do not do
+    // so for other frameworks: their requests cannot name port numbers, so they might need any of these ports.
     const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
     const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
     const any = here.reduce((sum, need) => sum + need.any, 0);

@@ -26,7 +26,10 @@ export class PassedOver {
     private readonly search: AgentSearch,
   ) {}
 
-  /** Whether the class's first request holds the claim of its claim group, or is the next to get it. */
+  /**
+   * Whether it is this task class's turn to have resources kept free. A user's requests that need the same agents (a
+   * claim group) get one claim at a time. True if this class holds that claim, or is the next to get it.
+   */
   isFirstInGroup(taskClass: TaskClass): boolean {
     const { claimGroup } = taskClass;
     if (this.claimGroups.has(claimGroup)) return false;
@@ -37,8 +40,8 @@ export class PassedOver {
   }
 
   /**
-   * Records that the first request of a claim group does not fit, and tries to give it a promised start time.
-   * `isBehind` means that a user or role with a smaller share is also waiting; the request then gets no promise.
+   * Records that a request does not fit, and tries to claim agents for it with a definite start time. It does not try
+   * if a user or role with a smaller share is also waiting (`isBehind`). Call it only if `isFirstInGroup` is true.
    */
   add(taskClass: TaskClass, isBehind: boolean): void {
     this.claimGroups.add(taskClass.claimGroup);
@@ -49,9 +52,9 @@ export class PassedOver {
   }
 
   /**
-   * Call this before a request starts. It gives claims to the requests that are ahead in the queue, did not fit, and
-   * would be delayed by this start. If the starting request has a claim itself, only requests of higher tiers are
-   * protected in this way. Returns whether any claim was made.
+   * Keeps a request that is about to start from starving those ahead of it in the queue. Requests that did not fit, and
+   * that this start would delay, get to claim their resources first. If the starting request has a claim itself, only
+   * requests of higher priority tiers get to do so. Returns whether any claim was made.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -68,11 +71,11 @@ export class PassedOver {
   }
 
   /**
-   * Gives claims to requests that did not fit. Otherwise the allocation cycle would offer each freed resource to
-   * frameworks, and a large request would never fit.
+   * Claims resources for the requests that did not fit, before the allocation cycle offers what is free to frameworks.
+   * Otherwise frameworks would take each resource as it is freed, and a large request would never fit.
    *
    * A request gets no claim while a framework is ahead of it in fair-share order. The exception is when a framework
-   * further back has launched a task, which shows that the frameworks ahead do not want the resources.
+   * behind the request has launched a task, which shows that the frameworks ahead do not want the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -92,15 +95,18 @@ export class PassedOver {
     return mayBeKnown && scheduler.searchesLeft > 0;
   }
 
-  /** Gives the class's first request a claim if its start time can be computed. Returns whether it got one. */
+  /**
+   * Claims agents for the task class's first request, but only if the time at which it can start on them is
+   * predictable. Returns whether a claim was made.
+   */
   private promise(taskClass: TaskClass): boolean {
     const { state, cache } = this;
     state.scheduler.searchesLeft--;
     const first = findPromise(state, cache, taskClass);
     if (first === null) return false;
 
-    // The promise could take agents from earlier requests that did not fit in this scan. So let those requests claim
-    // their agents first.
+    // This request might claim agents that are needed by requests ahead of it, which did not fit either. So let those
+    // claim first, and search again if any of them did.
     const hasOthers = this.claimFor((other) => this.isProtected(other, taskClass.entries[0]!));
     const promise = hasOthers ? findPromise(state, cache, taskClass) : first;
     if (promise !== null) this.search.close(beginPromise(state, cache, taskClass, promise));
@@ -108,8 +114,8 @@ export class PassedOver {
   }
 
   /**
-   * Whether a request that did not fit must get a claim before the request `later` gets resources. If `later` is null,
-   * the resources are about to go to frameworks in the allocation cycle.
+   * Whether a request that did not fit may no longer be overtaken by the request `later`, because it has a higher
+   * priority tier or has waited long enough. A null `later` stands for the frameworks that get ordinary offers.
    */
   private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;

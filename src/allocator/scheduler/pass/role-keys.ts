@@ -9,7 +9,10 @@ import { heldByNode } from './shares.js';
 /** Adds amounts of these kinds to what a role holds, and returns the role's new sort key. */
 export type RoleKey = (kinds: readonly number[], amounts: readonly number[]) => number;
 
-/** The key function of a role; null with a built-in sorter. `names` has the resource name of each kind. */
+/**
+ * Returns a function that computes a role's sort key with the configured custom sorter; null if a built-in sorter is
+ * used. `names` maps resource indexes to names.
+ */
 export function roleKeyOf(
   state: AllocatorState,
   names: readonly string[],

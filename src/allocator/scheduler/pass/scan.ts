@@ -24,11 +24,12 @@ import { type Cursor, type Attempt, FairQueue } from './fair-queue.js';
 export type Phase = 'before cycle' | 'after cycle';
 
 /**
- * The outcome of an attempt or a scan, in ascending precedence. A scan has the highest outcome of its attempts.
+ * The outcomes of trying to start a request. The outcome of a whole scan of the queue is whichever of its requests'
+ * outcomes comes last in this list.
  *
  * - `complete`: nothing is left to do.
- * - `reopened`: a claim has ended or lost resources, so requests that were passed over may fit. Another scan follows.
- * - `deferred`: a role has yielded to frameworks with a lower or equal share. Another pass follows after the cycle.
+ * - `reopened`: a claim has ended or lost resources, so requests that were skipped may fit. Another scan follows.
+ * - `deferred`: frameworks with a lower or equal share must get their offers first. Another pass follows after that.
  * - `cut`: the pass has reached the work limit `offersPerRun`. Another allocation run follows.
  */
 const ENDS = ['complete', 'reopened', 'deferred', 'cut'] as const;
@@ -89,7 +90,10 @@ export class Scan {
     return { end: cache.unassigned.size > 0 ? combined(end, 'reopened') : end, unfit: fairQueue.passedClasses() };
   }
 
-  /** Moves a user's cursor to the next class that fits or may get a claim, and returns its first request. */
+  /**
+   * Moves on in a user's queue to the next request worth trying, and returns it: one that fits now, or whose turn it is
+   * to have resources kept free. Returns null at the end of the queue.
+   */
   private advance(cursor: Cursor): Entry | null {
     const { classes } = cursor.queue;
     for (; cursor.at < classes.length; cursor.at++) {
@@ -142,16 +146,16 @@ export class Scan {
     if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
-    // This start has ended the request's claim. Requests of one user that need the same agents get one claim at a time,
-    // so a request that was skipped earlier may get a claim now. Go back to the front of the user's queue.
+    // A user's requests that need the same agents take turns to hold one claim. This request has just given it up by
+    // starting, so rescan the user's queue from the front: a request that was skipped may get the claim now.
     cursor.at = 0;
     if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';
   }
 
   /**
-   * Takes the tasks' resources from the agent in the cache. Returns `reopened` if another request's claim may have lost
-   * resources to these tasks.
+   * Subtracts the starting tasks' resources from the cached state of their agent. Returns `reopened`, which asks for
+   * another scan, if the tasks may have taken resources that were kept free for another request.
    */
   private occupy(entry: Entry, placement: Placement): ScanEnd {
     const { state, cache, search } = this;
@@ -167,9 +171,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // A task of a higher tier, or a restarting service, may take a GPU that another request has claimed. A claim that
-    // lacks its GPU releases the agent's cpus. Block the agent for the rest of this scan, so that the next scan hands
-    // out those cpus in fair-share order.
+    // A higher-priority task or a restarting service may take a GPU that was kept free for a waiting request. That
+    // request must then wait for another GPU, and stops keeping the agent's cpus free. Start nothing more on the agent
+    // in this scan, so that the next scan hands out those cpus in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -180,8 +184,8 @@ export class Scan {
   }
 
   /**
-   * Call this when an instance is offered resources on an agent. If the request has a restart claim there, the claim
-   * shrinks by one instance, because the offer now holds those resources. Claims on other agents stay until the launch.
+   * Call this when a job's instance gets an offer on an agent. If resources were kept there for the job's restarts, one
+   * instance's worth is released, because the offer now holds it. What is kept on other agents stays until the launch.
    */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
@@ -213,9 +217,9 @@ export class Scan {
   }
 
   /**
-   * After a request with a claim has started, gives a claim directly to the next request of the claim group, if that
-   * request has waited for days. Normally other users get a chance to claim the agents first, but a long backlog of
-   * large jobs would then advance too slowly.
+   * When a request has started on its claimed agents, lets the same user's next request for such agents claim at once,
+   * if it has waited for days. Normally other users get a chance to claim first, but a long backlog of large jobs would
+   * then advance too slowly.
    */
   private passClaimOn(claimGroup: ClaimGroup): void {
     const { state, cache } = this;

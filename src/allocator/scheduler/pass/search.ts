@@ -83,7 +83,8 @@ export class AgentSearch {
     if (taskClass.kinds === null || !(taskClass.needsFullSearch || this.opened.mayFit(taskClass))) return NOWHERE;
 
     const quotaLeft = quotaLeftNow(cache, taskClass.entries[0]!, taskClass, nowMs);
-    // A task that ends on any agent frees quota. So a class that quota restricts must retry all agents next time.
+    // Remember the requests that quota holds back. The next scan must retry them on all agents, not only on changed
+    // ones, because a task that ends on one agent frees quota for all.
     const isShort = isShortOf(cache, quotaLeft, taskClass);
     if (isShort || (quotaLeft !== null && taskClass.layout !== null)) this.limited.add(taskClass);
     if (isShort && cache.reservedRows === 0) return NOWHERE;
@@ -212,7 +213,10 @@ export class AgentSearch {
   }
 }
 
-/** The resources that a placement takes from each pool of its agent, as a pool vector. REQUIRES: the tasks fit. */
+/**
+ * Splits the resources that the tasks need between the agent's reservations, which are used first, and its unreserved
+ * resources. The result is indexed like `Row.free`. REQUIRES: the tasks fit.
+ */
 export function amountsFor(
   cache: SchedulerCache,
   taskClass: TaskClass,

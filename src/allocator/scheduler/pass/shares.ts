@@ -11,7 +11,10 @@ import { countedPart } from './open-offers.js';
 
 let nodeRow = new Float64Array(0);
 
-/** Reads a sorter node from the engine as `[share, grants, ...amounts]`. The next call overwrites the array. */
+/**
+ * Reads the fair-share state of a role or framework from the allocation engine, as
+ * `[share, number of allocations, ...amounts held]`. The next call overwrites the array.
+ */
 function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   program.flush();
 

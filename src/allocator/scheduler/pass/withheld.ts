@@ -13,8 +13,9 @@ import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
- * Recomputes the claimed resources that are hidden from the engine. Normally only changed agents are updated. But quota
- * guarantees cap the total that may be hidden in the cluster, so with guarantees all agents with claims are updated.
+ * Keeps claimed resources out of the ordinary offers to frameworks. Normally only changed agents are updated. But
+ * enough must stay available in the whole cluster to meet quota guarantees, so if there are any guarantees, all agents
+ * with claims are updated.
  */
 export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const { names, staleWithheld, free } = cache;
@@ -30,8 +31,8 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * Returns the free resources that these claims keep on an agent. `surplus` has the cluster-wide amounts of unreserved
- * resources that may still be withheld. The function stays within these amounts, and deducts what it takes.
+ * Returns the free resources of an agent that are set aside for these claims. `surplus` is a cluster-wide budget of
+ * unreserved resources, which protects quota guarantees. The result stays within the budget, and is deducted from it.
  */
 export function keptBy(
   { names }: SchedulerCache,

@@ -122,8 +122,8 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // The framework may have sent this update before it learned that some tasks had finished, and so still count them as
-  // running. Apply the ends of those tasks again, on top of the update.
+  // The update may be stale: it may count tasks as running that the scheduler already knows have finished. Record those
+  // tasks as finished again.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });

@@ -112,8 +112,8 @@ function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
   const taskClass = joinClass(cache, entry, keys);
   if (claim === null) return taskClass;
 
-  // Only the first request of a class may hold a claim. Otherwise the claim would block an equal request that should
-  // start earlier.
+  // Carry the claim over to the new task class, but end it if this request is not first in line there. Otherwise the
+  // claim would keep resources from an equivalent request that should start earlier.
   taskClass.claimGroup.claim = claim;
   cache.unassigned.add(claim);
   if (taskClass.entries[0] !== entry) endClaim(cache, claim);

@@ -24,8 +24,8 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // A request without an id that repeats a fully served request is asking for new tasks. So its waiting time starts
-      // now.
+      // If the matching earlier request already got all its tasks, and there is no id to link the two, then the
+      // framework is asking for new tasks. So the waiting time starts again.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

@@ -1,11 +1,10 @@
 /**
- * Places: the resources that are kept for an ended instance of a job until it restarts (docs/run/queue.md, law 8). Only
- * this file changes them; claims and preemption read them.
+ * When an instance of a job ends and will restart, its resources are kept free for it. They are called its **place**
+ * (docs/run/queue.md, law 8). Only this file changes places; claims and preemption read them.
  *
- * A place is identified by the instance's latest task. The place begins when that task ends, and lasts as long as the
- * framework's request lists the task, as running or as ended. So the place survives an update that the framework sent
- * before it heard of the task's end. While an offer on the same agent is unanswered, that offer holds the resources
- * instead.
+ * A place is recorded under the id of the task that ended. It lasts as long as the framework's request lists that task,
+ * even as still running: the framework may have sent an update before it heard of the task's end. While the job has an
+ * unanswered offer on the same agent, that offer holds the resources instead.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 
@@ -30,10 +29,10 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
 }
 
 /**
- * Returns the request's places (resources kept for restarts), with one added for a task that has just ended.
+ * Adds a task that has just ended to the list of those whose resources are kept for a restart. Returns the new list.
  *
- * If the framework tracks places by task id (`keptFor`), only tasks in `runningTasks` get a place, and a null `taskId`
- * gets none. Otherwise every task gets a place, until the framework's next update replaces the list.
+ * If the framework tracks this by task id (`keptFor` is set), the task is added only if its id is in `runningTasks`.
+ * Otherwise every task is added, and stays until the framework's next update replaces the list.
  */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,
@@ -47,9 +46,9 @@ export function placesAfterEnd(
 }
 
 /**
- * Merges two lists of places (resources kept for restarts): the scheduler's own (`former`), and the list in the
- * framework's updated request (`stated`). The framework's entry for a task is used only if the scheduler has none, for
- * example after a failover. `launched` counts the launches since the last update, by agent.
+ * Decides where resources stay kept for restarts when a framework updates its request. The scheduler (`former`) and the
+ * framework (`stated`) each name an agent for every ended task. The scheduler's entry wins; the framework's fills gaps,
+ * for example after a failover. `launched` counts the launches since the last update, by agent.
  */
 export function placesAfterRequest(former: Places, stated: QueueFields, launched: Map<string, number>): Places {
   const { keptOn, keptFor = [], runningTasks = [] } = stated;
@@ -63,8 +62,8 @@ export function placesAfterRequest(former: Places, stated: QueueFields, launched
     else if (!takeOne(launched, agentId)) unused.push(agentId);
   }
 
-  // An offer is not tied to one instance. If instance A was launched on the resources kept for instance B, then B gets
-  // the resources that were kept for A.
+  // The framework may use an offer for any of its instances. If it has restarted instance A on the agent that was kept
+  // for instance B, swap the two: B now gets the agent that was kept for A.
   for (const [taskId, agentId] of places) {
     if (unused.length > 0 && takeOne(launched, agentId)) places.set(taskId, unused.pop()!);
   }

@@ -80,7 +80,8 @@ export interface QueuedRecord extends RequestRecord {
   count: number;
   queued: QueueFields;
   /**
-   * By agent id: the number of tasks that have an unanswered offer, or were launched after the request's last update.
+   * The tasks that have been placed, but that the framework has not yet reported as running, counted by agent id. Their
+   * offer is unanswered, or they were launched after the request's last update.
    */
   readonly offered: Map<string, number>;
   /** How many running or offered tasks currently count towards the user's share. Always 0 for a service. */
@@ -121,8 +122,8 @@ export interface Queue {
 export class QueueTable {
   readonly byClient = new Map<Client, Queue>();
   /**
-   * The requests of active clients that have waiting tasks, or keep the resources of finished tasks. Requests in
-   * `changed` are added or removed only at the next cache update.
+   * The requests that the scheduler must consider: their framework is active, and they have tasks to start or keep the
+   * resources of finished tasks. For the requests in `changed`, this set is stale until the next cache update.
    */
   readonly waiting = new Set<QueuedRecord>();
   /** Records that were added, changed or removed since the last run. */

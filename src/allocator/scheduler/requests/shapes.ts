@@ -56,8 +56,8 @@ export function shapeOf(cache: SchedulerCache, client: Client, record: RequestRe
     gangSize: record.gang === true ? record.wanted : 1,
     maxPerAgent: queued?.maxPerAgent ?? Infinity,
     isService: queued?.isService ?? false,
-    // A framework can protect a task from preemption with a label at launch. Its stated demand does not reveal that in
-    // advance, so assume that all its tasks are protected.
+    // Only jobs say in advance whether their tasks are protected from preemption. Other frameworks do so with a label
+    // at launch, so assume that all their tasks are protected.
     isProtected: queued === null || queued.isProtected === true,
     lacks: lacksOf(client.framework, client.role.name),
     quotaRole: topLevelRole(client.role.name),

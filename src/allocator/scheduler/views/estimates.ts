@@ -61,7 +61,8 @@ export class Forecast {
     const isAfterOthers = first.some(({ row }) => this.booked.has(row));
     const tasks = first.reduce((sum, one) => sum + one.tasks, 0);
 
-    // The tasks of a gang start together, so each agent is booked once.
+    // Mark the resources as used in the simulation. A gang takes all of them at `startMs`, in one step for each agent.
+    // Independent tasks take theirs as they become free (the second loop).
     const booked = taskClass.gangSize > 1 ? first : [];
     for (const placement of booked) this.book(taskClass, placement, startMs);
 
@@ -135,7 +136,8 @@ export function bookInOrder(
   const lists = new Map<UserQueue, Entry[]>();
   const fairQueue = new FairQueue(state, cache, (cursor) => {
     const { queue, at } = cursor;
-    // The work limit usually ends the simulation early. So sort a user's requests only when the second one is needed.
+    // Sort a user's requests lazily. The first is known without sorting, and the simulation usually reaches its work
+    // limit before it needs the second.
     if (at === 0) return queue.classes[0]!.entries[0]!;
     if (!lists.has(queue)) lists.set(queue, firstOfQueue(queue, most));
     return lists.get(queue)![at] ?? null;

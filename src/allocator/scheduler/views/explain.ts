@@ -56,7 +56,10 @@ export interface QueueExplanation {
   readonly isBlockedByServices: boolean;
   /** Agents that have enough free resources, but are avoided because tasks have failed there. */
   readonly avoided: readonly string[];
-  /** Agents that have enough free resources, but whose last offer the job could not use. */
+  /**
+   * Agents that have enough free resources, but that the job has excluded: it could not use a recent offer from them,
+   * or it needs them for instances that have their volumes there.
+   */
   readonly unusable: readonly string[];
   /** Agents that have enough free resources, but already run `maxPerAgent` tasks of the request. */
   readonly atMaximum: readonly string[];
@@ -73,8 +76,8 @@ export interface QueueExplanation {
   /** Whether the request could borrow resources that are claimed for another request, if it had a short duration. */
   readonly couldBorrow: boolean;
   /**
-   * The agents on which tasks without a time limit block the request's claim. If the request has claimed no agents,
-   * this describes the claim from which it could borrow instead.
+   * The claimed agents on which a task without a time limit must end before the waiting tasks fit. These are agents
+   * that this request has claimed. If it has none, they are those of another request from which it could borrow.
    */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */

@@ -1,4 +1,7 @@
-/** Checks whether an idle cluster could run a request with a layout. It needs no cache, so it works at submission. */
+/**
+ * Checks whether an idle cluster could run a request with per-agent requirements, such as 4 whole agents. The check
+ * does not need the scheduler's cache, so it can run as soon as a job is submitted.
+ */
 import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities, type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';

@@ -31,8 +31,8 @@ export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | u
 }
 
 /**
- * Whether request `a` is shown as starting before `b`, which has the same user and tier. If both are in one claim
- * group, the request that holds the claim comes first.
+ * Whether request `a` is shown as starting before `b`, which has the same user and priority tier. Queue order decides,
+ * unless both need the same agents and one of them has claimed resources: then that one comes first.
  */
 export function startsBefore(a: Entry, b: Entry): boolean {
   const { claimGroup } = a.taskClass!;
