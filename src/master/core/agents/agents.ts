@@ -32,7 +32,7 @@ import { openOffersOf } from '../offers/offer-table.js';
 
 export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_AGENT'>;
 
-/** An agent that reports no capabilities has those of Mesos 1.0. */
+/** An agent that reports no capabilities is treated like an agent of Mesos 1.0, which had none. */
 const NO_CAPABILITIES: readonly string[] = [];
 
 /** Strips the port from a remote address, such as `10.0.0.5:41022` or `[::1]:41022`. */

@@ -41,9 +41,9 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
 }
 
 /**
- * Whether to ask the agent for its completed tasks at once, so that the job controller can detect a registry that was
- * restored from a backup. This applies to the first few agents. It also applies to every agent with volumes, since only
- * that agent knows which task has last used them.
+ * Whether to ask a reregistered agent for its completed tasks at once. The job controller needs some reports early, to
+ * detect that the registry was restored from an old backup. So the first few agents are asked at once. So is every
+ * agent with volumes, since only that agent knows which task has last used them.
  */
 function isUrgent(state: MasterState, id: AgentId): boolean {
   const { agents, frameworks } = state;

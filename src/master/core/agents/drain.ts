@@ -86,8 +86,8 @@ export function continueDrain(state: MasterState, agent: Agent, effects: MasterE
   if (draining === undefined) return;
   const { state: stage, config } = draining.info;
   if (stage === 'DRAINED' && runsJobs(agent)) {
-    // A DRAINED agent was empty and gets no new work, yet this one runs jobs. So an operator must have reactivated it,
-    // and a rollback of the registry has lost that change. Do not kill the tasks.
+    // An agent in the state DRAINED should be empty, yet this one runs jobs. An operator must have reactivated it, and
+    // that change was lost when the registry was rolled back. So do not kill the tasks.
     return warn(effects, 'a drained agent runs newer tasks of jobs; drain or undrain it', { agent: agent.id });
   }
 

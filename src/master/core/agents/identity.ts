@@ -85,8 +85,8 @@ export function formerIdOf(state: MasterState, link: LinkRecord, call: Registrat
 function isDispensable(call: Registration): boolean {
   if (call.type === 'REGISTER_AGENT') return false;
 
-  // Volumes normally make a machine wait for an operator's decision. Agents before 0.4.0 (which send no `lineage`) do
-  // not support that, so their volumes are ignored here. The data stays on their disks.
+  // A machine with volumes loses its agent id only by an operator's decision. Agents before 0.4.0 (which send no
+  // `lineage`) cannot wait for such a decision, so treat them as having no volumes. The data stays on their disks.
   const hasData = call.lineage !== undefined && volumeIdsOf(call).size > 0;
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
@@ -220,7 +220,7 @@ export function resolveConflict(
     disconnectAgent(state, agent, effects);
   }
 
-  // Remove the agent first. If the chosen machine merely reconnected, the master would send it the previous holder's
-  // list of volumes, and the machine would delete its own volumes.
+  // Remove the old agent's record before the chosen machine takes over its id. Otherwise the master would treat that as
+  // a reconnect and send the old agent's list of volumes, and the machine would delete its own volumes.
   removeAgent(state, agent, 'an operator has given its id to another machine', null, effects);
 }

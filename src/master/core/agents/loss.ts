@@ -74,7 +74,8 @@ export function unreachableStored(
 }
 
 /**
- * Starts to remove an agent; takes effect when the registry is updated. An agent with volumes is kept as unreachable.
+ * Starts to remove an agent; this takes effect when the registry is updated. An agent with persistent volumes is marked
+ * unreachable instead, so that the registry still knows it.
  */
 export function removeAgent(
   state: MasterState,
@@ -126,10 +127,11 @@ export interface Loss {
 }
 
 /**
- * Removes a task because its agent is lost, and reports the state `lost` to the framework.
+ * Removes a task because its agent is lost, and sends the framework a status with the state given in `lost`.
  *
- * A task that has already ended is reported with its real terminal state. But if its agent is only unreachable and has
- * yet to deliver that state, the task counts as lost for now. The agent may return, and deliver the statuses in order.
+ * A task that has already ended is reported with its real terminal state instead. There is one exception: the agent is
+ * only unreachable, and the framework has not been sent that state yet. Then `lost` is reported for now, since the
+ * agent may return and deliver the task's statuses in order.
  */
 export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;

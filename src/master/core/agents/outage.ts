@@ -48,7 +48,9 @@ export class OutageWatch {
   version = 0;
   /** Whether most agents have been silent for the whole ping timeout. */
   isOverdue = false;
-  /** When each agent of the outage became unreachable, or was found not to have reregistered after a failover. */
+  /**
+   * When the master gave up on each agent of the outage: it became unreachable, or failed to return after a failover.
+   */
   private readonly lostMs = new Map<AgentId, number>();
   /** When a long-unreachable agent (see `expired`) last reconnected, which suggests that the network is healing. */
   private healedMs = -Infinity;

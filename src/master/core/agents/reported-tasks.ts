@@ -99,8 +99,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // Users' programs compare a task's launch time with its job's creation time, so both must come from a master's clock.
-  // Use the launch time that is encoded in the task id.
+  // For a job's task, take the launch time from the task id, where a master has encoded it. Users' programs compare
+  // this time with the job's creation time, so it must come from a master's clock too, not from the agent's.
   if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;

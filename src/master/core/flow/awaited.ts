@@ -12,7 +12,10 @@ import type { MasterState } from '../state.js';
 import { type Events, unusedPart } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
 
-/** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
+/**
+ * A client that has yet to answer its offers counts as falling behind once other clients take this fraction of the cpus
+ * that were unused when those offers were sent.
+ */
 const OVERTAKEN_PART = 1 / 8;
 
 /**
@@ -29,7 +32,7 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
   const freeAgents = Math.floor(freePart * agents.size);
   if (freeAgents === 0) return [];
 
-  // The part of the cluster that each quicker client may take in this cycle.
+  // For each client that is ready for offers and seems to have work: the fraction of all agents that it may get now.
   const taken = new Map<Client, number>();
   for (const other of flow.opened) {
     if (wantsMore(other, nowMs)) taken.set(other.client, Math.min(1, events.of(other).allowed / agents.size));
@@ -49,8 +52,8 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
   for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
   for (const client of stating) taken.set(client, statedPart);
 
-  // A client that has not answered yet might never return its offers. So allow it only enough offers to match the share
-  // of the quicker clients.
+  // Give each slow client only as many extra offers as it needs to keep up with the quicker clients' shares. More would
+  // be risky: offers lock resources, and the client might never answer.
   const parts = allocator.steering.partsToKeepUp(
     overtaken.map(({ client }) => client),
     taken,
@@ -63,8 +66,9 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
 }
 
 /**
- * Offers the agents that have both cpus and memory free, and then withdraws the extra offers that slow clients were
- * allowed. Otherwise these clients would be sent the spare memory that quicker clients have declined.
+ * Makes the extra offers that keep slow clients (`overtaken`) from falling behind quicker ones. It offers only agents
+ * with both cpus and memory free, and then lowers the slow clients' offer limits again. Otherwise the rest of the cycle
+ * would send them useless leftovers, such as memory that quicker clients have declined.
  */
 export function offerToProtected(
   state: MasterState,
@@ -74,7 +78,8 @@ export function offerToProtected(
 ): void {
   const { allocator, agents, frameworks, flow, nowMs } = state;
 
-  // Start with the agents that a quicker client's tasks fit, such as those with free GPUs: only these are at stake.
+  // First offer the agents that fit a quicker client's tasks, such as agents with free GPUs. Only these agents could be
+  // taken before the slow clients answer.
   const quicker = [...flow.opened].find((other) => wantsMore(other, nowMs) && other.history.smallestTask !== null);
   if (quicker !== undefined) {
     const framework = frameworks.get(quicker.frameworkId)!;

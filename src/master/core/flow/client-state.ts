@@ -1,15 +1,19 @@
 /**
- * The states of a paced client. The engine knows how many offers each client may get, and is told only of changes.
+ * The state machine that decides when a rate-limited client may get offers. The allocation engine keeps each
+ * client's offer limit, and is told only of changes.
  *
  *             filled              answered, timeout
  *     open ──────────▶ awaiting ─────────────────────▶ throttled
  *      ▲                                                   │
  *      └──────────── it has the tokens for an event ───────┘
  *
- * A client with unanswered exclusive offers is `holding` instead of open, and gets further ones at ticks, as in Mesos.
- * The same holds for a client that is `rationed`, because it has just declined many agents (rations.ts).
- * `paused` (whole-events.ts) and `at-quota` (optimistic/overlaps.ts) interrupt any state until their timeout, or until
- * the client uses an offer. A REVIVE ends every state.
+ * Four more states hold offers back:
+ * - `holding`: the client has unanswered exclusive offers. It gets more at the periodic allocation run, as in Mesos.
+ * - `rationed`: it has just declined many agents (rations.ts). It too gets more at the periodic run.
+ * - `paused`: the master is letting the client's offer filters expire (whole-events.ts).
+ * - `at-quota`: more offers would exceed its quota (optimistic/overlaps.ts).
+ *
+ * The last two interrupt any state, until their timeout or until the client uses an offer. A REVIVE ends every state.
  */
 import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
 import { fitsTask } from '../offers/offer-table.js';
@@ -26,9 +30,7 @@ export const RESPONSE_MS = 1000;
  */
 type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
 
-/**
- * The states that a client does not leave just because its bucket refills. Each maps to the inputs that end the state.
- */
+/** For each state in which a client waits for something other than rate-limit tokens: the inputs that end the state. */
 const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
   awaiting: ['answered', 'revived', 'timeout'],
   paused: ['used', 'revived', 'timeout'],
@@ -64,9 +66,11 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
 }
 
 /**
- * Whether the client is sitting on an exclusive offer that is large enough for a task. If such a client kept getting
- * offers, it would end up locking every agent that other clients decline. Always false if the budget is too small to
- * offer all agents in each interval, because the client's token bucket then already restricts its offers.
+ * Whether the client's offers should be held back, because it has not answered an offer that is large enough for a
+ * task. Offers lock their resources, so such a client would end up locking every agent that others decline.
+ *
+ * Always false if the offer rate limit is too low to offer all agents in each allocation interval. That limit then
+ * restrains the client enough.
  */
 function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
   const hasAsked = hasJustRevived(recipient, nowMs);
@@ -87,15 +91,16 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
 function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
   if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
 
-  // If the bucket is so far below zero that the client cannot borrow more tokens, wake the client as soon as it can
-  // borrow again. That is long before its balance is positive.
+  // A client may borrow tokens, down to a balance of `-depth`. If it has used up that credit, wake it as soon as it can
+  // borrow enough for an OFFERS event again, rather than waiting for a positive balance.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
 }
 
 /**
- * When the client's ration allows its next OFFERS event. Only a busy framework is worth a timer and an allocation
- * cycle. For an idle one this is Infinity, and a later tick opens it.
+ * When a client whose offers are spread over time (rations.ts) may get its next OFFERS event; -Infinity if it need not
+ * wait. For an idle framework this is Infinity: it is not worth a timer and an extra allocation cycle, so it waits for
+ * a periodic allocation run.
  */
 function nextRationMs(state: MasterState, recipient: Recipient): number {
   const { rationMs, history } = recipient;
@@ -123,8 +128,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // Request an allocation cycle now, since the client may need more offers. That is needless for an idle client that
-    // had been sitting on offers, unless its last OFFERS event was cut off at the maximum size.
+    // The client may get offers again, so request an allocation cycle now. Skip that if the client is unlikely to want
+    // more: it is idle, had left offers unanswered, and its last OFFERS event was not cut off by the size limit.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
@@ -145,9 +150,9 @@ export function isEligible({ state }: Recipient): boolean {
 }
 
 /**
- * Whether the client may borrow tokens to be offered agents with newly freed resources. Otherwise a client that has
- * spent its tokens on small, useless offers would miss these agents, and lose its fair share. A client that has just
- * subscribed or ended a SUPPRESS has enough tokens, and may not borrow.
+ * Whether the client may exceed its offer rate limit, by borrowing tokens, when resources have just become free.
+ * Otherwise a client that has spent its tokens on small, useless offers would miss them, and lose its fair share. A
+ * client that has just subscribed or ended a SUPPRESS may not borrow, since it starts with enough tokens.
  */
 export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipient): boolean {
   return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;

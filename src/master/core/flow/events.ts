@@ -13,7 +13,10 @@ interface OffersEvent {
   allowed: number;
   /** The number of offers in this OFFERS event so far. */
   offered: number;
-  /** How many of the offers are charged to the budget for whole events, and not to the client's bucket. */
+  /**
+   * How many of the offers cost the client no tokens. They belong to a large batch, which has a separate budget
+   * (whole-events.ts).
+   */
   paid: number;
 }
 
@@ -75,7 +78,9 @@ export class Events {
       const { bucket, client } = recipient;
       flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + paid);
 
-      // Count the OFFERS event as one grant, or a large event would put its client last among equal shares for long.
+      // Among clients with equal shares, the allocator prefers the one with the fewest allocations (grants) so far.
+      // Count the whole OFFERS event as one grant, or a client that got 500 offers would lose such ties for a long
+      // time.
       if (offered > 1) steering.addGrants(client, 1 - offered);
 
       if (offered === 0 || offered < allowed) {

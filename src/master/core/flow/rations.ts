@@ -1,25 +1,34 @@
 /**
- * Rations spread the agents over the duration of a client's offer filters. A client that never revives would otherwise
- * be passed all agents at once, decline them, and get no offer until its filters end. With 300 agents and filters of
- * 5 s, a client's ration is 60 agents a second. Ticks and newly freed agents are not limited by it.
+ * Spreads a client's offers over time, if it declines them with offer filters. Otherwise a client that never sends
+ * REVIVE would get all agents at once, decline them, and then get no offer until its filters expire.
+ *
+ * With 300 agents and filters of 5 s, the client is offered 60 agents a second. That rate is its "ration". It does not
+ * apply to the periodic allocation run, or to resources that have just become free.
  */
 import type { MasterState } from '../state.js';
 import { hasJustRevived, type Recipient, wantsMore } from './records.js';
 
-/** Counts an agent that the client has declined, with a filter that ends at `filterEndMs`. */
+/**
+ * Delays the client's next offers after it has declined one agent with an offer filter. With 100 agents and a filter of
+ * 5 s, each decline adds 50 ms, so going through all agents takes as long as the filter lasts.
+ */
 export function chargeRation({ agents, nowMs }: MasterState, recipient: Recipient, filterEndMs: number): void {
   const costMs = (filterEndMs - nowMs) / agents.size;
   recipient.rationMs = costMs > 0 ? Math.min(filterEndMs, Math.max(recipient.rationMs ?? 0, nowMs) + costMs) : null;
 }
 
-/** In a cluster beyond the budget, the token buckets already spread the offers. */
+/**
+ * Whether rationing applies in this cluster. It is off if offers have no rate limit. It is also off if the limit is too
+ * low to offer every agent in each allocation interval, since the limit then spreads the offers over time anyway.
+ */
 function hasRations({ flow: { budget } }: MasterState): boolean {
   return budget.coversCluster && budget.base !== Infinity;
 }
 
 /**
- * Whether the client's offers are rationed: it declines promptly with a filter, and shows no sign of waiting tasks. If
- * the offers of a slow client were spread, it would lock some agents at all times.
+ * Whether the master spreads the client's offers over time, instead of offering all agents at once. It does so for a
+ * client that seems to have no waiting tasks, and declines promptly with an offer filter. Slow clients are exempt: with
+ * a steady trickle of offers, they would keep some agents locked at all times.
  */
 export function isRationed(state: MasterState, recipient: Recipient): boolean {
   const { nowMs } = state;
@@ -30,8 +39,11 @@ export function isRationed(state: MasterState, recipient: Recipient): boolean {
 }
 
 /**
- * The maximum size of a client's OFFERS event between ticks. It also binds a framework that has launched, but has
- * neither declined nor kept an offer yet: that may be a pool, which would lock all that the rationed clients leave.
+ * The maximum number of offers in a client's OFFERS event outside the periodic allocation run; Infinity if none
+ * applies. Clients whose offers are spread over time (`isRationed`) get about an equal part of the agents.
+ *
+ * So does a new framework that has only launched tasks so far. It may turn out to hoard offers, and would then lock all
+ * the agents that the rationed clients leave free.
  */
 export function rationSize(state: MasterState, recipient: Recipient): number {
   const { budget } = state.flow;

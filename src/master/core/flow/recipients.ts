@@ -4,10 +4,16 @@ import { transition } from './client-state.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
-/** A new client starts with at least the tokens that it would earn in this many seconds, up to one for each agent. */
+/**
+ * A new client may get a burst of offers: at least this many seconds' worth of its rate limit, or one offer for each
+ * agent if that is less.
+ */
 const SUBSCRIBE_SECONDS = 10;
 
-/** A client loses its initial tokens if it keeps an offer this long: well before the offer becomes optimistic. */
+/**
+ * A new client gets extra rate-limit tokens. It may lose them if it leaves an offer unanswered for this long. This is
+ * well below `EXCLUSIVE_MS`, after which the offer's resources are also offered to others.
+ */
 const KEPT_MS = 5000;
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
@@ -129,9 +135,11 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 }
 
 /**
- * Ends the slow start of a client that has been offered all available agents. If it keeps these offers while other
- * frameworks have offers too, it also loses the tokens left from its SUBSCRIBE. Otherwise each of several pools would
- * later get the whole cluster in one burst, when the offers of the other pools become optimistic.
+ * Lifts the size limit on a client's OFFERS events, once it has been offered all available agents.
+ *
+ * If the client hoards these offers while other frameworks have offers too, it also loses the extra rate-limit tokens
+ * from its SUBSCRIBE. Otherwise each of several hoarding frameworks would later be offered the whole cluster in one
+ * burst, when the others' offers stop being exclusive.
  */
 export function noteSeenAll({ flow: { budget }, frameworks, offered, nowMs }: MasterState, recipient: Recipient): void {
   const { bucket, hasRevived, frameworkId } = recipient;

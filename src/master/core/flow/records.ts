@@ -29,7 +29,10 @@ export interface OfferHistory {
   collected: number | null;
 }
 
-/** A paced client: it takes offers, and states no demand. The record exists until the framework suppresses the role. */
+/**
+ * The rate-limiting state of a client (a framework in one role) that takes ordinary offers. The record is dropped when
+ * the client stops taking them, for example because it sends SUPPRESS or states a demand.
+ */
 export interface Recipient {
   readonly frameworkId: FrameworkId;
   readonly history: OfferHistory;
@@ -45,7 +48,8 @@ export interface Recipient {
    */
   maxEvent: number;
   /**
-   * When the client last got an OFFERS event of the maximum allowed size. Reset to null when its state becomes `open`.
+   * When the client last got a full OFFERS event, with as many offers as it was allowed. Reset to null when the client
+   * may get offers again (the state `open`).
    */
   filledMs: number | null;
   /**
@@ -62,21 +66,31 @@ export interface Recipient {
    * offer unused.
    */
   wantedMs: number;
-  /** When the client's ration allows another OFFERS event; null unless its latest decline set a filter. */
+  /**
+   * The earliest time of the next OFFERS event if the client's offers are being spread over time (rations.ts). Null
+   * unless its latest decline set an offer filter.
+   */
   rationMs: number | null;
-  /** The agents that the client has declined, and is not offered until their rotations end. */
+  /** The agents that the client has declined, and that the master keeps from it until other clients have had a turn. */
   readonly skipped: Set<AgentId>;
-  /** The state of the client's whole events; null until it has declined an offer. */
+  /**
+   * Tracks the occasional large batches of offers to this client (whole-events.ts); null until it declines an offer.
+   */
   sweep: Sweep | null;
 }
 
-/** Tracks how far a client's whole events have advanced through the cluster's agents (whole-events.ts). */
+/**
+ * Tracks a client's whole events: occasional large batches of offers, which go through all agents in turn so that the
+ * client eventually sees each of them (whole-events.ts).
+ */
 export interface Sweep {
-  /** The number of the agent at which the client's next whole event starts. */
+  /** The position in the list of agents at which the client's next large batch of offers starts. */
   cursor: number;
-  /** When the client last got a whole event. */
+  /** When the client last got a large batch of offers (a whole event). */
   sweptMs: number;
-  /** Whether the last whole event was smaller than allowed, so that the client has seen all free agents. */
+  /**
+   * Whether the client has seen all free agents, because they ran out before its last large batch of offers was full.
+   */
   hasSeenAll: boolean;
   /** When the filter of the client's latest decline ends. */
   refusesUntilMs: number;
@@ -93,7 +107,10 @@ export interface Decline {
   readonly resources: Resources;
   /** The client's `revivedMs` at the time of the decline. If the two differ now, a REVIVE has cancelled the decline. */
   readonly revivedMs: number;
-  /** When the offer filter for this decline ends. The master extends the framework's filter during a rotation. */
+  /**
+   * Until when the client is not offered these resources again. This starts as the end of its own offer filter. The
+   * master extends it while other clients get their turn at the agent.
+   */
   untilMs: number;
 }
 
@@ -124,19 +141,27 @@ export interface Flow {
   statedCpusMilli: number;
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
-  /** Whether a framework has been found to keep offers since freed agents were last offered. */
+  /**
+   * Set when a framework is first seen to hoard offers. Clients with work then win ties for the next freed agents, and
+   * the flag is cleared (`offerFreed` in run.ts).
+   */
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */
   declines: Decline[];
-  /** The agents in rotations that were declined since the latest cycle over all agents. */
+  /**
+   * Of the agents that are being passed from client to client (`rotations`), those that were declined since the latest
+   * allocation cycle over all agents.
+   */
   readonly returned: Set<AgentId>;
   readonly rotations: Map<AgentId, Rotation>;
   /**
-   * The time of the latest tick. The next tick is the first allocation run over all agents that comes at least one
-   * allocation interval later.
+   * The time of the latest tick: the periodic allocation run at which the pacing of all clients is updated. The next
+   * tick is the first run over all agents that comes at least one allocation interval later.
    */
   tickMs: number;
-  /** The earliest time at which the budget allows another whole event. */
+  /**
+   * The earliest time at which the rate limit allows the next large batch of offers to any client (whole-events.ts).
+   */
   sweptMs: number;
   /** The time by which the offer filters from all recorded declines will have expired. */
   filtersEndMs: number;

@@ -1,10 +1,12 @@
 /**
- * Rotations: a client that has declined an agent skips it until the other clients have been offered it. Otherwise the
- * clients with the smallest shares, which are the idle ones, would keep it among themselves.
+ * Passes a declined agent from client to client, which is called a rotation. A client that has declined the agent is
+ * not offered it again until the others have had a turn. Otherwise idle clients, which have the smallest shares and so
+ * come first, would keep the agent among themselves.
  *
- * - Progress: an agent reaches a client after at most one offer to each other client. It moves on at once if a job,
- *   stated demand or a busy framework may want it, and otherwise with the next cycle.
- * - Bound: a rotation ends at a tick, so an agent begins at most one in an interval.
+ * An agent thus reaches each client after at most one offer to every other client. It moves on at once if a job, a
+ * stated demand or a framework with work may want it, and otherwise with the next allocation cycle.
+ *
+ * Rotations end only at the periodic allocation run (the tick), so an agent starts at most one in each interval.
  */
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
@@ -20,12 +22,16 @@ import { type Decline, isBusy, type Recipient, type Rotation } from './records.j
 const FEW_TAKERS = 16;
 
 /**
- * Caps the number of declines that a tick examines, which could otherwise reach clients × agents. At most
- * `MAX_DECLINES / clients` agents are in a rotation at a time; other agents are offered in plain fair-share order.
+ * Limits the work of tracking which client has declined which agent, which could grow to clients × agents in each
+ * allocation interval. With 100 clients, at most 300 agents are tracked at a time. The other agents are offered in
+ * plain fair-share order.
  */
 const MAX_DECLINES = 30_000;
 
-/** Requests an allocation cycle for agents that a client has just returned, if another client may want them. */
+/**
+ * Requests an allocation cycle for agents whose offers a client has just declined or only partly used, if another
+ * client may want them.
+ */
 export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
   const { flow, nowMs } = state;
   if (!flow.passesOn) return;
@@ -43,8 +49,8 @@ export function passOn(state: MasterState, { framework, role }: Offer, agentIds:
   for (const id of flow.stating) if (id !== framework.id) steering.addWaitingClients(id, takers);
   if (takers.length > 0) steering.passOn(agentIds, takers);
 
-  // Busy clients may get an agent again during its rotation. If one of them took it at each tick, the rotation would
-  // never reach the idle clients or end. So run a cycle halfway between the ticks.
+  // A client with work may be offered a declined agent again before all others have had their turn. If it got the agent
+  // in every periodic allocation run, idle clients would never get their turn. So add a cycle halfway between two runs.
   const halfwayMs = flow.tickMs + steering.intervalMs / 2;
   const isInTheWay = own !== undefined && isBusy(own.history, nowMs) && agentIds.some((id) => flow.rotations.has(id));
   if (isInTheWay && state.allocatedMs < halfwayMs) flow.dueMs = Math.min(flow.dueMs, halfwayMs);
@@ -55,8 +61,8 @@ function isCurrent({ recipient, revivedMs }: Decline): boolean {
 }
 
 /**
- * Adds the new declines to their agents' rotations before a cycle. Clients that have since suppressed or revived are
- * skipped.
+ * Before an allocation cycle, records who has declined which agent, so that the agent goes to the other clients first.
+ * A decline is ignored if its client has since sent SUPPRESS or REVIVE.
  */
 export function continueRotations(state: MasterState, isTick: boolean): void {
   const { flow } = state;
@@ -81,8 +87,8 @@ export function continueRotations(state: MasterState, isTick: boolean): void {
 }
 
 /**
- * Lets clients that probably have work be offered the agent again before its rotation ends. They would otherwise wait
- * long, since passing the agent to each idle client can take a whole allocation interval.
+ * Lets clients that probably have work be offered an agent that they declined, without waiting until all other clients
+ * have had their turn. That wait could be long: each idle client's turn can take a whole allocation interval.
  */
 function readmitBusy(state: MasterState, rotation: Rotation): void {
   for (const { recipient, agentId } of rotation.values()) {
@@ -96,8 +102,8 @@ function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, a
 }
 
 /**
- * Keeps a declined agent from the client until the next tick. If the client's own offer filter expires earlier, the
- * master adds a filter that lasts until then.
+ * Makes sure that a client is not offered an agent it has declined for the rest of the allocation interval, so that
+ * other clients get a turn. If the client's own offer filter expires sooner, the master adds a longer one.
  */
 function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline: Decline): void {
   const { recipient, agentId, resources } = decline;
@@ -109,13 +115,13 @@ function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline:
   recipient.skipped.add(agentId);
 }
 
-/** Whether the agent's rotation is still advancing: it has a recent offer that is not answered yet. */
+/** Whether some client is still considering the agent: it has a recent offer for it that is not answered yet. */
 function isOnOffer({ agents, nowMs }: MasterState, agentId: AgentId): boolean {
   for (const { madeMs } of agents.get(agentId)?.offers ?? []) if (nowMs - madeMs < EXCLUSIVE_MS) return true;
   return false;
 }
 
-/** Ends an agent's rotation. Returns whether any client was skipping the agent, and may now be offered it. */
+/** Stops keeping an agent from the clients that have declined it. Returns true if it was being kept from any client. */
 function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotation: Rotation): boolean {
   let wasSkipped = false;
   for (const { skipped } of rotation.keys()) if (skipped.delete(agentId)) wasSkipped = true;
@@ -126,8 +132,8 @@ function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotatio
 }
 
 /**
- * At a tick, ends the rotation of each agent that no client has taken in the first cycle after its latest decline.
- * Returns true if some client can now be offered an agent that it was skipping.
+ * Stops passing declined agents from client to client (a rotation) once no further client is offered them. Runs once in
+ * each allocation interval. Returns true if some client can now be offered an agent that was being kept from it.
  */
 export function endRotations(state: MasterState, justOffered: ReadonlySet<string>): boolean {
   let isAnyOpened = false;

@@ -15,7 +15,10 @@ import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 
-/** More grants than a client ever gets, and few enough that sums over all clients stay exact. */
+/**
+ * Subtracted from a client's count of allocations to make it win all ties between equal shares. The value is larger
+ * than any real count, yet small enough that floating-point sums over all clients stay exact.
+ */
 const HEAD_START = 2 ** 32;
 
 /**
@@ -52,7 +55,10 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   return rows;
 }
 
-/** Ends the client states that have timed out. Returns the first client whose pause has ended, if any. */
+/**
+ * Moves each client whose pacing state has timed out to its next state. Returns the first of them that was `paused`,
+ * which is now due a large batch of offers; null if there is none.
+ */
 function fireTimeouts(state: MasterState): Recipient | null {
   let resumed: Recipient | null = null;
   for (let due = nextTimeout(state); due !== undefined && due.untilMs <= state.nowMs; due = nextTimeout(state)) {
@@ -83,8 +89,8 @@ function direct(
   const { flow } = state;
   const isPaced = flow.first !== Infinity && flow.recipients.size > 0;
 
-  // Visit all agents (null), not just those that triggered the cycle, so that each OFFERS event is as complete as
-  // possible.
+  // If offers are rate-limited, consider all agents (null means all), not just those that triggered this cycle. That
+  // makes each OFFERS event as complete as possible.
   const agents = isPaced && flow.passesOn ? null : cycle.candidates;
 
   if (isPaced) {
@@ -175,8 +181,9 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   });
   const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
 
-  // A new framework that keeps offers locks its agents for 10 s. When that time ends, busy clients come first among
-  // equal shares. Otherwise they would wait 10 s for each further new framework, since those have had fewer grants.
+  // A new framework that never answers its offers locks their agents for 10 s. When those agents become free, let
+  // clients that have work win ties between equal shares. Ties normally go to the client with the fewest allocations so
+  // far. That would be the next new framework, which could lock the agents for another 10 s.
   const preferred = flow.hasNewHolder ? flow.takers : [];
   for (const { client } of preferred) steering.addGrants(client, -HEAD_START);
   steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
@@ -197,8 +204,9 @@ function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): vo
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // The engine may wrongly think that the client has reached its grant limit. If both stages grant resources of the
-    // same agent, it counts two grants, although the client gets one offer.
+    // Also try again if the allocator thinks that the client may get no more offers (`room` is 0), since it can
+    // overcount. If its quota stage and its fair-share stage both allocate from one agent, it counts two offers, but
+    // they are merged into one.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

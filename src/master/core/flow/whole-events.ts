@@ -12,12 +12,15 @@ import { stopSkipping } from './rotations.js';
 
 const WHOLE_EVENT = 1000;
 
-/** To build a whole event, agents are visited in chunks of this size. */
+/** To build a large batch of offers, agents are visited in chunks of this size. */
 const STRETCH = 250;
 
-/** A client gets no whole event for this long after it has subscribed, since its first OFFERS event is large anyway. */
+/**
+ * After subscribing, a client gets no extra large batch of offers (whole event) for this long, since its first OFFERS
+ * event is large anyway.
+ */
 const AFTER_SUBSCRIBE_MS = 16_000;
-/** A client gets no whole event for this long after it has used an offer. */
+/** After a client has used an offer, it gets no large batch of offers (whole event) for this long. */
 const AFTER_USE_MS = 8000;
 
 const MAX_PAUSE_MS = 10_000;
@@ -27,9 +30,9 @@ const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
 /**
- * The minimum size of the first OFFERS event after a REVIVE; 0 unless the framework uses long offer filters. If such a
- * framework declined several small events, its filters would keep it from seeing those agents together for a long time.
- * So it gets up to a whole event, as far as the tokens earned since its last launch or REVIVE allow.
+ * The minimum size of the first OFFERS event after a REVIVE; 0 unless the framework declines with long offer filters.
+ * If such a framework got agents a few at a time and declined them, it would not see them together for a long time. So
+ * it gets up to `WHOLE_EVENT` offers at once: as many as its rate limit has accrued since its last launch or REVIVE.
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
@@ -58,8 +61,8 @@ export function noteFilter(state: MasterState, recipient: Recipient, untilMs: nu
 }
 
 /**
- * Whether a client needs no whole event, because it has recently subscribed or used an offer. Pausing its offers, or
- * making it decline many agents at once, would only delay its next tasks.
+ * Whether the client can do without a whole event (one large batch of offers), because it has recently subscribed or
+ * used an offer. Pausing its offers, or making it decline many agents at once, would only delay its next tasks.
  */
 function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: number, afterUseMs: number): boolean {
   if (history.askedMs < sinceMs) return nowMs < sinceMs + AFTER_SUBSCRIBE_MS;
@@ -67,8 +70,9 @@ function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: num
 }
 
 /**
- * At a tick, pauses offers to a client that has been offered all agents, a few at a time, and has used none. The client
- * may need many agents at once. Its offer filters expire during the pause, and it then gets a whole event.
+ * Helps a client that may need many agents at once: it was offered all agents, a few at a time, and has used none. Its
+ * offers are paused until all its offer filters have expired, and it then gets one large batch of offers. Called once
+ * in each allocation interval.
  */
 export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const { flow, nowMs } = state;
@@ -78,8 +82,9 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const hasSeenAll = sweep.hasSeenAll || flow.budget.coversCluster;
   if (isServed(recipient, nowMs, RECENT_MS) || !hasSeenAll || sweep.refusesUntilMs > nowMs + MAX_PAUSE_MS) return;
 
-  // Pause only if the client is about to get just some of the agents: because its filters end at different times or,
-  // without filters, because it skips some agents in rotations.
+  // A pause helps only if the client's next OFFERS event would otherwise lack some agents. That happens if its offer
+  // filters expire at different times. For a client without filters, it happens if the master is keeping some of its
+  // declined agents from it, to offer them to others first.
   const { steering } = state.allocator;
   const nextEventMs = steering.firstFilterEndMs(client);
   const isSplitByFilters = nextEventMs < sweep.refusesUntilMs && nextEventMs <= nowMs + steering.intervalMs;
@@ -91,7 +96,10 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   transition(state, recipient, 'paused', Math.max(sweep.refusesUntilMs + 1, nowMs + steering.intervalMs / 2));
 }
 
-/** At a tick: spends half of the budget on the clients that have waited longest for a whole event. */
+/**
+ * Sends whole events (large batches of offers) to the clients that have waited longest for one. Runs once in each
+ * allocation interval, and spends half of the cluster-wide offer rate `budget.base`.
+ */
 export function sweepCluster(state: MasterState, events: Events, cycle: SteeredCycle): void {
   const { flow, nowMs } = state;
   const waiting = [...flow.recipients.values()].filter((recipient) => {
@@ -108,7 +116,10 @@ export function sweepCluster(state: MasterState, events: Events, cycle: SteeredC
   }
 }
 
-/** Gives a client a whole event, starting at its cursor. Returns the number of offers. */
+/**
+ * Offers a client about `WHOLE_EVENT` agents at once, continuing in the list of agents where its previous such batch
+ * stopped. Returns the number of offers.
+ */
 export function offerWhole(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): number {
   const { flow, nowMs } = state;
   const { steering } = state.allocator;
@@ -127,8 +138,8 @@ export function offerWhole(state: MasterState, events: Events, cycle: SteeredCyc
   }
   events.allow(recipient, allowed);
 
-  // Charge at least one token for every `STRETCH` agents visited, so that searches that yield no offer are rate-limited
-  // too.
+  // Delay the next large batch in proportion to the size of this one. Count at least one offer for every `STRETCH`
+  // agents visited, so that searches that find nothing are rate-limited too.
   const count = event.offered - offered;
   const costMs = (2 * 1000 * Math.max(count, visited / STRETCH)) / flow.budget.base;
   flow.sweptMs = Math.max(flow.sweptMs, nowMs - steering.intervalMs) + costMs;

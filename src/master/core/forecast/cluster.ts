@@ -97,7 +97,7 @@ const MAX_TABLES = 500;
 export interface CopyOptions {
   /** The framework whose wait is forecast. */
   readonly framework: Framework;
-  /** The roles in which that framework waits. */
+  /** The roles in which `framework` waits for resources. */
   readonly roles: readonly string[];
   readonly nowMs: number;
 }

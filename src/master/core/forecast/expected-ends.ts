@@ -78,7 +78,7 @@ class Lengths {
   of({ role, framework }: Task): TaskLengths {
     let tables = this.roles.get(role);
     if (tables === undefined) this.roles.set(role, (tables = { all: new TaskLengths(), frameworks: new Map() }));
-    // Frameworks with a single task, as those of `mete execute`, need no distribution of their own.
+    // A framework with a single task, such as `mete execute`, just uses the run-time distribution of its role.
     if (framework.tasks.size <= 1 && framework.counters.offersAccepted <= 1) return tables.all;
     let own = tables.frameworks.get(framework);
     if (own === undefined) tables.frameworks.set(framework, (own = new TaskLengths(tables.all)));

@@ -191,8 +191,9 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.tasksFitting(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // An offer filter on this agent matters only at the start of the simulation. The agent is revisited only when the
-      // filter expires or a task ends, and the filter does not apply to an offer that has grown.
+      // Skip an agent that the framework has declined, but only at time 0. A later visit means that the offer filter
+      // has expired, or that a task has ended. The offer is then larger than the declined one, so the filter does not
+      // apply.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;

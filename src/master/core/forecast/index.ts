@@ -98,9 +98,8 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
 }
 
 /**
- * The agents that already have enough free resources for a task of some client. Every simulation tries all clients on
- * each of these agents, so at most `limit` agents are returned. Agents with enough for the framework whose wait is
- * forecast are preferred.
+ * Finds the agents on which some waiting task fits right now. Returns at most `limit`, because each simulation must try
+ * all clients on each of them. If there are more, it prefers agents that fit the framework whose wait is forecast.
  */
 function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number): Generator<'', number[]> {
   const needs = clients.flatMap((client) => client.needs);

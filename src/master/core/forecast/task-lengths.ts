@@ -22,7 +22,8 @@ const AGES = 32 * PER_DOUBLING;
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
 /**
- * An estimate is blended with that of a broader group, such as the role. That group counts as this many observed tasks.
+ * Smooths run-time estimates that rest on few tasks. For example, a framework's estimate is blended with that of its
+ * role, which gets the weight of this many observed tasks.
  */
 const PARENT_WEIGHT = 1;
 /** The broadest estimate is blended with `PRIOR_RATE`, which counts as this many observed tasks. */
@@ -50,8 +51,8 @@ export class TaskLengths {
   private readonly first = new Float64Array(AGES).fill(Infinity);
   private readonly last = new Float64Array(AGES);
   /**
-   * How the number of observed tasks changes from one histogram bucket to the next. The sum up to a bucket is the
-   * number of tasks that were seen running at that age.
+   * A difference array of the number of tasks that were seen running in each age bucket. A task seen in buckets 2 to 4
+   * adds 1 at index 2 and -1 at index 5, so the prefix sums give the counts.
    */
   private readonly moves = new Float64Array(AGES + 1);
   /**

@@ -243,9 +243,9 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
 }
 
 /**
- * The minimum failover timeout of a lease holder whose connection has timed out. Its program may only be paused, as in
- * a debugger. Removing the framework would kill the function calls in its leases, which would then run twice. Waiting
- * is cheap: leases expire.
+ * The minimum failover timeout after a connection timeout, for a framework with leases (tasks that run a Node program's
+ * function calls). The program may only be paused, as in a debugger. Removing its framework would kill the calls in
+ * progress, which would then run twice. Waiting is cheap, since leases expire by themselves.
  */
 const PAUSED_FAILOVER_MS = 24 * 3_600_000;
 

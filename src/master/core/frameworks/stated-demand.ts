@@ -18,7 +18,7 @@ import { refusalOf } from '../validation/index.js';
 
 export const NO_DEMAND: DemandMessage = {};
 
-/** The demand that a framework with these roles states, in the allocator's format; or why it is refused. */
+/** Validates and authorizes the demand in a framework's call. Returns it in the allocator's format, or a rejection. */
 export function readDemand(
   state: MasterState,
   { principal }: FrameworkInfo,
@@ -58,7 +58,8 @@ export function validateRequest(
 }
 
 /**
- * Replaces the demand in these roles. A role that is missing in `demand` gets ordinary offers. REQUIRES: valid demand.
+ * Replaces what the framework has requested in these roles. A role that is missing in `demand` goes back to getting
+ * ordinary, unrequested offers. REQUIRES: `demand` has been validated.
  */
 export function stateDemand(
   { allocator, flow, preemption }: MasterState,

@@ -135,7 +135,7 @@ function subscribeNew(
   effects: MasterEffect[],
 ): void {
   if (link.owner?.type === 'framework') {
-    // Already subscribed: the response may have been lost.
+    // This connection has already subscribed. The framework may have missed the response, so send it again.
     const { framework } = link.owner;
     toFramework(framework, subscribedEvent(state, framework), effects);
     return;
@@ -149,7 +149,7 @@ function subscribeNew(
   info(effects, 'framework subscribed', { framework: id, name: call.frameworkInfo.name });
 }
 
-/** A subscription replaces the demand in all roles. */
+/** Applies the demand stated in a SUBSCRIBE call. It replaces the framework's earlier demand in all roles. */
 function startDemand(
   state: MasterState,
   framework: Framework,

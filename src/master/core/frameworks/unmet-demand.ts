@@ -44,7 +44,9 @@ function armCheck({ demandChecks, nowMs }: MasterState, pauseMs: number, effects
   effects.push({ type: 'SetTimer', timer: 'demand', atMs: Math.max(nowMs, demandChecks.checkedMs + pauseMs) });
 }
 
-/** Checks the framework that has waited longest. */
+/**
+ * Takes the next framework that is queued for a check, and notifies it of any request that no agent could ever meet.
+ */
 export function checkNextDemand(state: MasterState, effects: MasterEffect[]): void {
   const { demandChecks, agents, recoveredAgents, nowMs } = state;
   const { waiting } = demandChecks;

@@ -10,14 +10,14 @@ export interface Acceptance {
   readonly agent: Agent;
   readonly role: string;
   offered: Resources;
-  /** The resources not yet used, with the reservations and volumes that earlier operations of the call have made. */
+  /** What is left of the offers for the next operation. It reflects any RESERVE or CREATE earlier in the same call. */
   remaining: Resources;
   /** The offered shared volumes; any number of tasks may use them. */
   shared: Resources;
   /** Resized volumes, which later operations of this call cannot use. */
   resized: Resources;
   readonly conversions: Conversion[];
-  /** The accepted offers that came from the scheduler, rather than from the allocation cycle. */
+  /** The accepted offers that the scheduler has planned: those for jobs, and for requests with a duration. */
   readonly planned: readonly Offer[];
   /** The time limit that the offers impose on the launched tasks; Infinity if there is none. */
   readonly limitMs: number;

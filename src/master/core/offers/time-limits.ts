@@ -1,7 +1,9 @@
 /**
- * Time limits of tasks, on which the scheduler's promises rely (docs/run/plan.md). A task on an offer of the scheduler
- * gets its request's duration as `max_completion_time`. A backfilled task must also end by the claim's start. The
- * allocator receives the deadline of every task with a time limit.
+ * Sets the time limits of tasks, and reports their deadlines to the allocator. The scheduler relies on them to promise
+ * start times to waiting requests (docs/run/plan.md).
+ *
+ * If a request has a duration, its tasks get that as `max_completion_time`. A backfilled task, which runs on resources
+ * kept for a waiting request, must also end before that request is due to start.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';
 import { requestOfTask } from '../../../allocator/scheduler/requests/records.js';
@@ -45,8 +47,8 @@ export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): 
 }
 
 /**
- * Gives the unused part of the scheduler's offers back to the allocator. Returns the remaining unused resources, which
- * came from ordinary offers.
+ * After an ACCEPT, releases what is unused of the offers that the scheduler had planned (for jobs, or requests with a
+ * duration). Returns the rest of `unused`, which came from ordinary offers.
  */
 export function returnPlanned(
   { allocator }: MasterState,
@@ -71,8 +73,8 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Reports the launched tasks' deadlines to the allocator. They replace the end time that it assumed for the offer. An
- * executor has no deadline of its own, so its resources keep the assumed end time.
+ * Tells the allocator by when each launched task must end. Until now, the allocator has assumed one end time for the
+ * whole offer. That time still applies to an executor's resources, since executors have no deadline.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {
   const offeredMs = lastEndOf(planned);

@@ -80,8 +80,8 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // After a disk restore, a claimant may have the same IP address as the disconnected machine that holds the id. If
-      // the operator names that address, assume that the claimant is meant.
+      // The address in `keep` may match both the id's disconnected holder and a machine that asks for the id, as after
+      // a disk was restored. Assume that the operator means the machine that is asking.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);

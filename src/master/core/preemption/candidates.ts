@@ -28,7 +28,7 @@ import {
   sumOf,
 } from './task-facts.js';
 
-/** Amounts in the order of the request's resources. */
+/** One amount for each resource that the waiting request needs, in a fixed order, such as [cpus, mem]. */
 export type Vector = readonly number[];
 
 export interface Candidate extends Victim {
@@ -40,8 +40,8 @@ export interface Candidate extends Victim {
    */
   readonly victimClass: number;
   /**
-   * The part of the victim's lost work that was done before the preemptor's role fell below its fair share. Only this
-   * part counts against the limit `Entitlement.maxCost`.
+   * Like `cost`, the work that killing this victim would waste, but only up to the time at which the preemptor's role
+   * began to starve. The limit on wasted work (`Entitlement.maxCost`) applies only to this part.
    */
   readonly earlierCost: number;
   /** The resources that the preemptor could use if this victim ended, by agent. */
@@ -132,8 +132,8 @@ export class Candidates {
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
   /**
-   * `restricted` names resources, such as cpus, for which the preemptor may be out of quota. The search ignores their
-   * idle, unreserved amounts, so victims must release what is needed.
+   * `restricted` names the resources, such as cpus, of which quota may forbid the preemptor to take more. For these,
+   * the search ignores what is free and unreserved on an agent, and looks for victims that release the amount instead.
    */
   constructor(
     private readonly search: Search,
@@ -180,8 +180,8 @@ export class Candidates {
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
-    // If a single task already fits but has not started, preempting cannot help. The allocator is withholding the
-    // resources, for example for another request's claim.
+    // If a task already fits on this agent but has not started, preempting cannot help (unless it is part of a gang).
+    // The allocator is holding the resources back on purpose, for example for another waiting request.
     const isWithheld =
       entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);

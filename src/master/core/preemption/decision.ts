@@ -107,8 +107,8 @@ function decideWith(
 }
 
 /**
- * Whether the decision needs no victim and no rescinded offer. Then the resources are already free, and the allocator
- * withholds them on purpose, for example for another request's claim.
+ * Whether the planned preemption is pointless, because all resources that it needs are free already. The allocator is
+ * then holding them back on purpose, for example for another waiting request.
  */
 function isFreeAlready({ victims, offers, rooms }: Decision, { placed }: Selection): boolean {
   const spareOn = new Map([...placed.keys()].map(({ agent, spare }) => [agent, spare]));
@@ -125,11 +125,11 @@ function lackOf({ protections }: Candidates): Obstacle {
 }
 
 /**
- * Yields the agents that suit the request, starting at the cursor. If the request must stay within a group of agents,
- * such as a rack (`near`), each group's agents are yielded together.
+ * Yields the agents to search for victims: those that suit the request, starting where the last search stopped. If the
+ * tasks must stay within a group of agents, such as a rack (`near`), each group's agents are yielded together.
  *
- * Otherwise promising agents come first, because the caller may stop early. An agent is promising if one of its tasks
- * has an unused preemption notice, or if earlier preemptions will leave enough free there for a task.
+ * Otherwise promising agents come first, because the caller may stop early. An agent is promising if a task on it still
+ * has a notice from a preemption that no longer needs it, or if earlier preemptions will leave enough free for a task.
  */
 function* suitable(
   search: Search,
@@ -206,8 +206,8 @@ function trySelection(
   const calls = state.allocator.preemption;
   const { index, sinceMs } = entitlement.request;
 
-  // The trial ignores `maxPerAgent` and fixed ports, so it could put too many of a job's tasks on one agent. To prevent
-  // that, let it use only the resources for the number of tasks selected for each agent.
+  // The dry run of the allocator ignores `maxPerAgent` and fixed ports, so it could put too many of a job's tasks on
+  // one agent. So if 2 tasks were planned for an agent, show it only the resources for 2 tasks there.
   const isExact = sinceMs !== undefined && view.sizes.needOn === null;
   const usable = new Map(
     [...placed].map(([{ agent, spare, surplus }, count]) => {

@@ -63,7 +63,8 @@ export function priorityEntitlement(preemptor: ClientName, request: WaitingReque
 function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boolean {
   const below = ledger.belowGuarantee(role);
   if (below.size === 0) return false;
-  // If the task uses only reserved resources, check those, since reservations count towards the guarantee too.
+  // Normally only the task's unreserved, non-revocable resources are compared with the guarantee. If it has none, use
+  // all its resources, since reservations count towards the guarantee too.
   const used = governed(resources).size > 0 ? governed(resources) : resources.scalarQuantities();
   const guaranteed = [...below].filter(([name]) => used.has(name));
   return guaranteed.length > 0 && guaranteed.every(([, milli]) => milli >= 0);
@@ -104,12 +105,12 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * Preemption by fair share. With `part` = 0.5, a role that holds less than half of its fair share may preempt. Victims
- * come from roles above their fair share, and those roles must keep at least half of it. For nested roles, this applies
- * at every level below the common ancestor.
+ * Decides whether a role may preempt to get its fair share, and from whom. With `part` = 0.5, a role that holds less
+ * than half of its fair share may preempt. Victims come from roles above their fair share, and those roles must keep at
+ * least half of theirs. For nested roles, this applies at every level below the common ancestor.
  *
- * Since tasks are indivisible, a victim's role may lose more, as long as its weighted share does not fall below the
- * preemptor's.
+ * Killing one large task may take the victim's role below that half. This is allowed if its weighted share stays at
+ * least as large as the one that the preemptor will reach.
  */
 export function shareEntitlement(
   ledger: Ledger,

@@ -31,7 +31,10 @@ export class Ledger {
   private readonly chains = new Map<string, readonly ShareNode[]>();
   private readonly consumption = new Map<string, Map<string, number>>();
 
-  /** `waiting` has the resources that each role's waiting requests need. Pass null to skip computing fair shares. */
+  /**
+   * `waiting` maps each role to the total resources of its waiting tasks, which are needed to compute fair shares. Pass
+   * null to skip that computation.
+   */
   constructor(
     private readonly state: MasterState,
     outlook: Pick<Outlook, 'released' | 'taken'>,
@@ -69,7 +72,7 @@ export class Ledger {
     return new Map([...guarantees].map(([name, milli]) => [name, milli - (consumed?.get(name) ?? 0)]));
   }
 
-  /** The nodes from the top-level role down to the role's leaf. Empty if fair-share preemption is off. */
+  /** The path to a role in the tree of shares, top-level role first. Empty if fair-share preemption is off. */
   chainOf(role: string): readonly ShareNode[] {
     return this.chains.get(role) ?? [];
   }

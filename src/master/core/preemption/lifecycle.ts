@@ -100,12 +100,18 @@ export function serveRooms(state: MasterState, own: PreemptionState, effects: Ma
   }
 }
 
-/** Whether a room has collected all its resources but could not be offered, for example because quota has changed. */
+/**
+ * Whether the preemption is stuck: it has collected all that it needs on an agent (for a gang, on all its agents), but
+ * could not offer it, for example because quota has changed.
+ */
 function isRefused({ cause, rooms }: Preemption): boolean {
   return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
 }
 
-/** Releases the rooms on agents that are lost, inactive or silent, and shrinks the rest to `tasks` tasks in total. */
+/**
+ * Scales a preemption down, so that it collects resources for at most `tasks` tasks. It also gives up what it has
+ * collected on agents that are lost, inactive or silent.
+ */
 function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number): void {
   const isLost = ({ agent, resources }: Room): boolean =>
     state.agents.get(agent.id) !== agent || !agent.active || isSilent(agent) || !agent.total.contains(resources);
@@ -120,8 +126,9 @@ function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number)
 }
 
 /**
- * Cancels the preemptions that cannot succeed, and removes unneeded victims from the others. Those victims keep their
- * notices for now, so that the next search can reuse them. REQUIRES: `serveRooms` has just run.
+ * Cancels the preemptions that cannot succeed, and drops victims that the others no longer need. A dropped victim keeps
+ * its preemption notice for now, so that another preemption can take it without a new notice period. REQUIRES:
+ * `serveRooms` has just run.
  */
 export function reviewPreemptions(state: MasterState, own: PreemptionState, effects: MasterEffect[]): Outlook {
   const killedMsOf = (task: Task): number => own.endings.get(task)!.killedMs ?? Infinity;
@@ -176,7 +183,7 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
   }
 }
 
-/** The request names of the first `count` waiting tasks, one for each task. */
+/** For each of the first `count` waiting tasks, the name of the job or request that it belongs to. */
 function namesOfTasks(
   state: MasterState,
   own: PreemptionState,

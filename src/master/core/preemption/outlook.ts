@@ -41,8 +41,8 @@ export class Outlook {
   }
 
   /**
-   * The rooms of a preemption that can never collect all their resources, because they counted on victims that will no
-   * longer be killed.
+   * Finds where a preemption can no longer free enough, because it counted on victims that will not be killed after
+   * all. Returns its room (the resources to collect) on each such agent.
    */
   hopelessRooms(preemption: Preemption): Room[] {
     const coming = this.comingFor(preemption);

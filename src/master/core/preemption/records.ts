@@ -57,11 +57,11 @@ export interface Room<M extends MasterRecords> {
   held: Resources;
   /** The resources that were already offered to the preemptor. They are no longer in `resources`. */
   offered: Resources;
-  /** The victims whose end the room waits for, including those of earlier preemptions. */
+  /** The victims that must exit before these resources are free. Some may be victims of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * The resources that were already idle and that the room may take, besides what its victims release. Set only if
-   * quota or a required GPU model puts other idle resources off limits; null means that it may take any.
+   * Which of the agent's already free resources the preemptor may take, on top of what its victims release. Null means
+   * any. It is set only if quota or a required GPU model puts some of them off limits.
    */
   readonly allowed: Resources | null;
 }
@@ -69,7 +69,7 @@ export interface Room<M extends MasterRecords> {
 export interface Preemption<M extends MasterRecords> {
   readonly cause: Cause<M>;
   shortage: Shortage;
-  /** The rooms that have not been offered yet, at most one on each agent. */
+  /** The resources that are still being collected for the preemptor, with at most one entry for each agent. */
   rooms: readonly Room<M>[];
   /**
    * The tasks to kill. Empty if the victims of earlier preemptions release enough resources for this preemption too.
@@ -80,9 +80,7 @@ export interface Preemption<M extends MasterRecords> {
   isKilled: boolean;
 }
 
-/**
- * The progress and backoff of a victim search. Shortages whose tasks have the same requirements share one such record.
- */
+/** The progress and backoff of a victim search. Waiting tasks with the same requirements share one such record. */
 export interface Attempts {
   /** The agent at which the next search starts. */
   cursor: number;
@@ -116,7 +114,8 @@ export interface Inheritance {
   readonly preemptors: readonly string[];
   readonly lostMs: number;
   /**
-   * Whether a task of the same size but with another name was taken to be the relaunch, and got a copy of this record.
+   * Whether a new task has already inherited this record because its size matched, although its name did not. That is
+   * only a guess, so the record is kept in case a task with the right name follows.
    */
   isShared: boolean;
 }
@@ -136,11 +135,11 @@ export interface PreemptionState<M extends MasterRecords> {
   waitingSinceMs: ReadonlyMap<string, number>;
   /** Since when each role with waiting tasks has been below its guarantee, or far below its fair share. */
   starvedSinceMs: ReadonlyMap<string, number>;
-  /** The state of the victim searches, by `searchKeyOf` of their shortages. */
+  /** The progress and backoff of each victim search. The key (`searchKeyOf`) describes what the waiting tasks need. */
   attempts: ReadonlyMap<string, Attempts>;
   /**
-   * The victim searches that have recently failed. They are not repeated until all other waiting requests were
-   * considered, or they could use up the work limit of every preemption check.
+   * The victim searches that have recently failed. They are retried only after all other waiting requests have had a
+   * turn. Otherwise the same hopeless searches could use up the work limit of every preemption check.
    */
   readonly failed: Set<Attempts>;
   /** The preemptions in progress, oldest first. */

@@ -15,7 +15,7 @@ import { isLive, sumOf } from './task-facts.js';
 /** The maximum of the exponential backoff for a framework that preempts, and then does not use the offer. */
 const MAX_BACKOFF_MS = 3_600_000;
 
-/** The resources of a room that are about to be offered, and the number of tasks that they are for. */
+/** Freed resources on one agent that are about to be offered, and the number of tasks that they are for. */
 interface Part {
   readonly room: Room;
   readonly tasks: number;
@@ -27,9 +27,9 @@ export function isComplete({ resources, held }: Room): boolean {
 }
 
 /**
- * The free resources that a room still needs and may take. A room normally takes nothing that another request has
- * claimed. But it may always take what its own victims have released, even if a victim is a service that claims those
- * resources for its restart.
+ * The free resources on the room's agent that may now be set aside for the preemptor, up to what it still needs.
+ * Resources that are kept for another waiting request are off limits, unless this preemption's victims released them.
+ * So a preempted service cannot keep its resources for its own restart.
  */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
@@ -58,7 +58,10 @@ export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemp
   return grown;
 }
 
-/** Returns resources that a room holds to the allocator, unless their agent or framework was removed meanwhile. */
+/**
+ * Gives resources that were set aside for a preemptor back to the allocator, unless their agent or framework was
+ * removed meanwhile.
+ */
 function release(state: MasterState, { cause: { framework, role } }: Preemption, room: Room, part: Resources): void {
   const { agent } = room;
   room.held = room.held.minus(part);
@@ -68,8 +71,8 @@ function release(state: MasterState, { cause: { framework, role } }: Preemption,
 }
 
 /**
- * Gives up these rooms, and returns their resources to the allocator. If the preemptor is a gang, all its rooms are
- * given up, because a gang cannot start in part.
+ * Stops collecting resources for the preemptor on these rooms' agents, and returns what was collected to the allocator.
+ * For a gang, it stops on all agents, because a gang cannot start in part.
  */
 export function releaseRooms(state: MasterState, preemption: Preemption, rooms: readonly Room[]): void {
   if (rooms.length === 0) return;
@@ -79,7 +82,7 @@ export function releaseRooms(state: MasterState, preemption: Preemption, rooms: 
   for (const room of released) release(state, preemption, room, room.held);
 }
 
-/** Shrinks a room to the resources for `tasks` tasks, and releases the rest. */
+/** Reduces what a preemption collects on one agent to the resources for `tasks` tasks, and releases the rest. */
 export function shrinkRoom(state: MasterState, preemption: Preemption, room: Room, tasks: number): void {
   const { shortage } = preemption;
   if (tasks <= 0 || shortage.request.gang === true) {
@@ -129,7 +132,7 @@ export function offerRooms(
   }
 }
 
-/** Offers the resources collected in a room to the waiting requests of `taker`, in scheduling order. */
+/** Offers what a preemption has collected on one agent to the waiting requests of `taker`, in scheduling order. */
 function fillRoom(
   state: MasterState,
   preemption: Preemption,
@@ -142,7 +145,8 @@ function fillRoom(
   const hasLayout = (taker.taskClass?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
-    // A request with a layout may take a whole agent, so its size is not fixed. Let the trial allocation check the fit.
+    // A request with per-agent requirements (a layout) may take a whole agent, so its task size is not fixed. Assume
+    // that one task fits; the dry run in `offerParts` checks that.
     const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
     if (fitting === 0 || room.held.isEmpty) return;
 
@@ -160,8 +164,8 @@ function fillRoom(
 }
 
 /**
- * How many tasks of the shortage `taker` may run in a room that was collected for another request. Returns 0 if the
- * tasks need a particular GPU model or fixed ports, because the room may not contain them.
+ * How many waiting tasks of `taker` may use resources that a preemption has freed for a different request. Returns 0 if
+ * the tasks need a particular GPU model or fixed ports, because the freed resources may not include them.
  */
 function allowedIn(
   { allocator }: MasterState,
@@ -196,8 +200,8 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // Do not count the resources held in rooms against quota in the trial. Until its victims have exited, a role is
-    // charged for both the victims and the rooms, and the sum could exceed its quota limit.
+    // For the quota check of this dry run, treat the resources set aside for preemptors as released. Otherwise a role
+    // would be charged both for them and for victims that have yet to exit, and could seem to exceed its limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),

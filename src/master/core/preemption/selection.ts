@@ -164,7 +164,7 @@ export function select(
       if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, victimClass: 0, cost: 0 });
   }
   for (const { role, resources } of victims) ledger.change(role, resources, 1);
-  // A later victim may have made an earlier one unnecessary.
+  // Spare any victim that is no longer needed because victims chosen after it free enough. Try the most valuable first.
   for (const victim of [...victims].sort((a, b) => b.victimClass - a.victimClass || b.cost - a.cost)) {
     release(victim, -1);
     if ([...victim.frees.keys()].some((agent) => free.get(agent)?.some((amount) => amount < 0))) release(victim, 1);

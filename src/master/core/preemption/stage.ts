@@ -98,9 +98,11 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
 }
 
 /**
- * Returns the shortages for which victims should be searched now: they are entitled to preempt, and not in backoff. The
- * backoff after failed searches is ignored while some task has an unused preemption notice, so that a search can reuse
- * the notice before it is withdrawn.
+ * Returns the groups of waiting tasks for which to search for victims now: those that may preempt, and are not backing
+ * off after a failed search.
+ *
+ * The backoff is ignored while some task has a notice from a preemption that no longer needs it. A search can then pick
+ * that task before its notice is withdrawn.
  */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;
@@ -132,8 +134,8 @@ function tasksWithRoomComing(state: MasterState, own: PreemptionState, shortage:
 }
 
 /**
- * Describes which agents the request may use, and for how many tasks. Tasks for which running preemptions are already
- * freeing resources on an agent count against `maxPerAgent` there.
+ * Describes which agents the request may use, and for how many tasks. Preemptions in progress count: if `maxPerAgent`
+ * is 3, and resources for 2 of its tasks are already being freed on an agent, only 1 more may go there.
  */
 function viewFor({ state, preemption: own }: Search, shortage: Shortage): RequestView {
   const view = state.allocator.preemption.view(shortage, shortage.request.index);

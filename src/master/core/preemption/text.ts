@@ -24,7 +24,7 @@ export function noteNames(
   else names.set(framework, (names.get(framework) ?? new Map<string, typeof own>()).set(role, own));
 }
 
-/** The job of a request, or the name that its framework has given it. */
+/** The name to show for a waiting request: its job's name, or else the name that its framework has given it. */
 export function nameOfRequest(
   { names }: PreemptionState,
   { framework, role }: Pick<Cause, 'framework' | 'role'>,

@@ -54,7 +54,8 @@ function progressText({ victims, rooms, isKilled, deadlineMs }: Preemption, nowM
 }
 
 /**
- * The position of a waiting request: the shortage that it belongs to, and how many of that shortage's tasks are ahead.
+ * A waiting request's place in line: its group of equal tasks that do not fit (`shortage`), and how many tasks of that
+ * group are ahead of it (`before`).
  */
 interface Position {
   readonly shortage: Shortage;
@@ -62,7 +63,10 @@ interface Position {
   readonly sinceMs: number;
 }
 
-/** Finds a request among the shortages. If `request` is null, it finds the first waiting request. */
+/**
+ * Finds a request's place in line among the tasks that do not fit. If `request` is null, it takes the first waiting
+ * request.
+ */
 function positionOf(
   { allocator }: MasterState,
   shortages: readonly Shortage[],
@@ -137,8 +141,9 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // `position` is null if preemption does not consider this request. A framework's request is then waiting behind its
-    // earlier requests. A job is left out only if no agent could run it, so it needs no line about preemption.
+    // `position` is null if the request is not a candidate for preempting. For an ordinary framework, that means an
+    // earlier request of its own comes first, so say that. For a job, it means that no agent could ever run the job, so
+    // preemption is not worth mentioning.
     const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

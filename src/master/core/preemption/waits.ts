@@ -39,15 +39,19 @@ function againstOwnRole(search: Search, shortage: Shortage, request: WaitingRequ
   return (request.priority ?? 0) > search.lowestPriority(shortage.role) ? [priorityEntitlement(shortage, request)] : [];
 }
 
-/** Starts the waiting time of new shortages, and forgets the shortages that have ended. */
+/**
+ * Records since when each client has had tasks that do not fit, and since when each role has been starved. Entries that
+ * no longer apply are dropped.
+ */
 export function noteWaits(search: Search, shortages: readonly Shortage[]): void {
   const { state, preemption: own } = search;
   const { nowMs } = state;
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // A role keeps counting as starved (below its guarantee or fair share) while a preemption runs for it. Checking again
-  // now would give a wrong result, because the preemptor's tasks count both as running and as waiting.
+  // While a preemption is in progress for a role, keep treating the role as starved (below its guarantee or fair
+  // share). It cannot be checked now: its waiting tasks would be counted twice, since they already count as running
+  // too.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -55,7 +59,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
     const { role, request, taskClass } = shortage;
     const key = waitKey(shortage);
 
-    // Do not restart the wait of jobs after a failover: their submission times still apply.
+    // After a failover, jobs should not have to wait all over again before they may preempt. With -Infinity, only their
+    // submission times count.
     waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && taskClass !== null ? -Infinity : nowMs));
     if (!starved.has(role) && againstOtherRoles(search, shortage, request).length > 0) {
       starved.set(role, own.starvedSinceMs.get(role) ?? nowMs);
@@ -67,8 +72,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
 }
 
 /**
- * Returns the rules under which a shortage may preempt now: quota first, then fair share, then priority. They cover at
- * most `tasks` waiting tasks, or else the whole gang.
+ * Returns the grounds on which these waiting tasks may preempt now, in the order to try them: quota, fair share,
+ * priority. Each allows preempting for at most `tasks` tasks, except that a gang is always taken whole.
  */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
@@ -87,8 +92,8 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
 }
 
 /**
- * Whether work with this role and priority might ever be entitled to preempt. That is true of any positive priority,
- * even without a possible victim now: a task with the default priority 0 can start later.
+ * Whether work with this role and priority might be allowed to preempt, now or later. Any positive priority qualifies,
+ * even if no task with a lower one is running, since a task with the default priority 0 can start at any time.
  */
 export function mayGetRights(search: Search, role: string, priority: number): boolean {
   const { state, preemption: own } = search;
@@ -96,7 +101,10 @@ export function mayGetRights(search: Search, role: string, priority: number): bo
   return own.settings.fairShare > 0 || hasQuota || priority > 0 || priority > search.lowestPriority(role);
 }
 
-/** Which tasks a shortage could preempt if waiting times and minimum run times were over; null if none. */
+/**
+ * Describes which running tasks these waiting tasks could eventually preempt; null if none. It ignores the obstacles
+ * that pass with time: the wait before a preemption, and the victims' minimum run times.
+ */
 export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const { state, preemption: own } = search;
   const { request } = shortage;
@@ -106,8 +114,8 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const mayBeVictim = (task: Task): boolean => {
     const isProtected = minRuntimeMs(own, task) === Infinity || formerPreemptors(task).length >= MAX_PREEMPTIONS;
     const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
-    // A task that is already a victim always counts as preemptible. The ledger has subtracted its resources from its
-    // role, so checking the entitlements again could wrongly say that the role has nothing to give up.
+    // A task that is already a victim always counts as preemptible. Its resources were already subtracted from its
+    // role's usage, so checking the preemption rules again could wrongly say that the role has nothing to give up.
     return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
   };
 
@@ -123,7 +131,10 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   };
 }
 
-/** How many tasks of a shortage are promised to start so soon that preempting for them would save at most `waitMs`. */
+/**
+ * How many of the waiting tasks are not worth preempting for, because the scheduler has promised to start them soon
+ * anyway: at most `waitMs` after a preemption's notice period would end.
+ */
 export function tasksStartingSoon({ allocator, preemption, nowMs }: MasterState, shortage: Shortage): number {
   const { noticeMs, waitMs } = preemption!.settings;
   return allocator.preemption.tasksStartingBy(shortage, nowMs + noticeMs + waitMs);

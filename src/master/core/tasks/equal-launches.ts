@@ -26,7 +26,8 @@ export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
   /**
-   * The task's RUN_TASK message. It is the last message queued, so equal tasks can join it without changing the order.
+   * The task's RUN_TASK message, which is not sent yet. No other message is queued behind it, so the following equal
+   * tasks can be appended to it without reordering anything.
    */
   readonly message: RunTask;
 }

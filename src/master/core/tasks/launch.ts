@@ -269,7 +269,10 @@ function contextOf({ framework, agent, role }: Acceptance): TaskGroupContext {
   };
 }
 
-/** Adds the fields that frameworks may omit. A known executor is replaced by its stored description. */
+/**
+ * Fills in the fields of a task that frameworks may omit. If the same executor already exists on the agent, the task
+ * reuses the master's stored ExecutorInfo.
+ */
 function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInfo {
   const { executor } = given;
   const known = executor === undefined ? undefined : executorOf(agent, framework.id, executor.executorId);
@@ -277,7 +280,10 @@ function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInf
   return completeTask(isKnown ? { ...given, executor: known.info } : given, framework.id);
 }
 
-/** The tasks could not be sent to the agent: removes them and notifies the framework. */
+/**
+ * Handles a launch that could not be sent to the agent, for example because the message was too large. Removes its
+ * tasks, and reports TASK_ERROR to the framework.
+ */
 export function launchTooLong(
   state: MasterState,
   event: Extract<MasterEvent, { type: 'LaunchTooLong' }>,

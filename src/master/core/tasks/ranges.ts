@@ -69,8 +69,9 @@ export function latestIndices(tasks: readonly Task[], count: number): Task[] {
 }
 
 /**
- * Given the id of the virtual task for a running array index, returns the id of the real task that runs the index. Any
- * other id is returned unchanged.
+ * Translates a task id that users see into the id of the real task. One real task can run several indices of a job
+ * array, each of which is listed under its own id. Only the id of the running index is translated; any other id is
+ * returned unchanged.
  */
 export function taskIdOfIndex({ tasks }: Framework, id: TaskId): TaskId {
   const task = tasks.get(rangeTaskOf(id) ?? id);

@@ -157,8 +157,9 @@ function updateRows(
     }
     run.count++;
 
-    // Let preemption record the task's progress. The batch's first status stands in for the task's own. `observeStatus`
-    // rewrites only TASK_KILLED, which never gets here, so its result is not needed.
+    // Preemption tracks when tasks start and checkpoint, so show it the update. The statuses of a batch are alike, so
+    // the first is passed for every task. The result can be ignored: `observeStatus` changes only TASK_KILLED, which
+    // never gets here.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -208,7 +209,8 @@ export function acknowledge(
 const NO_TASKS: Columns['taskIds'] = [];
 
 /**
- * Applies one acknowledgement, and returns whether to forward it. Its uuid starts at the byte offset `at` of `uuid`.
+ * Applies a framework's acknowledgement of one status update, and returns whether to forward it to the agent. The
+ * buffer `uuid` may hold the uuids of a whole batch; this update's uuid starts at the byte offset `at`.
  */
 function takeAcknowledgement(
   state: MasterState,

@@ -1,6 +1,6 @@
 /** The tasks of an agent in insertion order. It is an intrusive doubly linked list, which is cheaper than a Set. */
 
-/** Fields of a task that only its list changes. A task is in one list at most. */
+/** The linked-list pointers inside a task. Only `TaskList` changes them. A task is in one list at most. */
 export interface Listed<T> {
   previousOnAgent: T | null;
   nextOnAgent: T | null;

@@ -126,9 +126,9 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // Tell the scheduler about new launches, so that it notices when a framework overtakes waiting jobs. Skip running
-  // tasks that reregistering agents report: they are not new, and each allocator call would flush the batch of agents
-  // that are being added.
+  // Tell the scheduler about new launches, so that it notices when a framework gets resources ahead of waiting jobs.
+  // Skip running tasks that a reregistering agent reports. They are not new, and calling the allocator for each would
+  // defeat the batching of agent registrations (allocator-batches.ts).
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
@@ -210,7 +210,7 @@ export function countUpdates(
 ): void {
   const { agent, framework } = task;
   if (isTerminal(before)) return;
-  // Tasks that were removed from their agent are not counted.
+  // The `live` counters cover only tasks that are still on an agent.
   if (agent !== null && next !== before) {
     framework.counters.live[before] -= count;
     framework.counters.live[next] += count;

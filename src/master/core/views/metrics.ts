@@ -47,7 +47,7 @@ export function* viewMetrics(state: MasterState, atMs: number): Generator<Metric
 /** Metrics that are cheap for any cluster size, for frequent polling. */
 export function viewQuickMetrics({ counters, allocator }: MasterState): Metrics {
   const metrics = allocator.runTimes();
-  // The running sums omit shared resources. Only volumes can be shared, so the sums of cpus and memory are exact.
+  // `counters` leaves out shared resources. That does not affect cpus and memory, since only volumes can be shared.
   for (const name of ['cpus', 'mem']) {
     amountsInto(metrics, `master/${name}`, name, counters.total.nonRevocable, counters.used.nonRevocable);
   }
@@ -165,7 +165,7 @@ function frameworkMetrics(framework: Framework): Metrics {
   return metrics;
 }
 
-/** Adds the entries of a table and their sum. */
+/** Adds a metric `<prefix>/<key>` for each counter in `table`, and a metric `<prefix>` with their sum. */
 function tableInto(metrics: Metrics, prefix: string, table: Readonly<Record<string, number>>): void {
   let sum = 0;
   for (const [type, count] of Object.entries(table)) {

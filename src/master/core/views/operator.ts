@@ -47,9 +47,10 @@ export interface ViewList {
   /** Converts the items from index `from` up to `to` into messages of the API. */
   describe(from: number, to: number): object[];
   /**
-   * Returns the long lists inside an item, such as a framework's offers, so that they can be serialized in chunks too.
-   * Null if items have no such lists. Otherwise `batch` must be 1, and the lists must be the item's first protobuf
-   * fields, in order.
+   * Returns the long lists nested in an item, such as a framework's offers, so that they can be serialized in chunks
+   * too. The field is null if items have no such lists.
+   *
+   * REQUIRES, if it is set: `batch` is 1, and the nested lists are the item's first protobuf fields, in order.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }

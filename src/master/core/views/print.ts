@@ -1,6 +1,6 @@
 /**
- * Serializes large views to JSON in chunks, so that the sender can pause between them. The items of a list are fixed at
- * the time of the call; each item is serialized with its state at that moment.
+ * Serializes large views to JSON in chunks, so that the sender can pause between them. Which items a list has is fixed
+ * at the time of the call, but each item's state is read only when its chunk is produced.
  */
 
 /** The JSON text of a list, in chunks, without the enclosing brackets. */

@@ -107,8 +107,8 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
 }
 
 /**
- * Names the running work that has no time limit, and so blocks the job's claim. Also tells the user if a short duration
- * would let the job use resources that are claimed for other work.
+ * Names the running work that is in the job's way and has no time limit, so that nobody knows when it will end. Also
+ * tells the user if declaring a short duration would let the job borrow resources that are kept free for other work.
  */
 function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
   const { agents, allocator } = context.state;
