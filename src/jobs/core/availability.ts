@@ -1,5 +1,5 @@
 /** Which instances an update leaves out because their machines are dead, and how many it must keep healthy. */
-import { isStranded } from './lost-agents.js';
+import { awaitsAgent, isStranded } from './lost-agents.js';
 import { maxSurgeOf, maxUnavailableOf } from './policies.js';
 import { type ControllerState, type Instance, isRegular, type Job, wantedCount } from './state.js';
 
@@ -17,6 +17,23 @@ export function deadInstances(state: ControllerState, job: Job): ReadonlySet<Ins
 
   const stranded = [...job.instances.values()].filter((one) => isRegular(job, one.index) && isStranded(state, one));
   return new Set(stranded.length < wantedCount(job) ? stranded : []);
+}
+
+/** The instances beyond `count` that keep their indices on dead machines. They do not count against `maxSurge`. */
+export function deadExtras(state: ControllerState, job: Job): ReadonlySet<Instance> {
+  if (state.nowMs < giveUpMsOf(state, job)) return new Set();
+
+  return new Set([...job.instances.values()].filter((one) => !isRegular(job, one.index) && awaitsAgent(state, one)));
+}
+
+/** How many indices from `count` on an update needs, so that `additional` of them are not dead. */
+export function surgeFor(job: Job, additional: number, dead: ReadonlySet<Instance>): number {
+  let surge = 0;
+  for (let usable = 0; usable < additional; surge++) {
+    const instance = job.instances.get(wantedCount(job) + surge);
+    if (instance === undefined || !dead.has(instance)) usable++;
+  }
+  return surge;
 }
 
 /**

@@ -144,7 +144,7 @@ export interface Job {
   isEarly: boolean;
   /** After a restore: agents that have yet to reregister may have its tasks or volumes. */
   awaitsAgents: boolean;
-  /** Additional indices during an update, up to `maxSurge`, so that new instances run before old ones end. */
+  /** Additional indices in an update, so that new instances run before old ones end: up to `maxSurge` living ones. */
   surge: number;
   readonly placement: Placement<Instance>;
   /** When its update began, or an instance last became healthy. */

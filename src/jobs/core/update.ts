@@ -8,7 +8,7 @@ import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { allUsed, checkSoon, obstacleFor } from './after.js';
 import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
-import { blockedUpdateText, deadInstances, giveUpMsOf, minHealthyOf } from './availability.js';
+import { blockedUpdateText, deadExtras, deadInstances, giveUpMsOf, minHealthyOf, surgeFor } from './availability.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
@@ -203,12 +203,13 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     return;
   }
   const isDrain = onTrial !== true && old.every(({ revision }) => revision === job.stored.revision);
-  if (!isDrain && endIfOverdue(state, job, old, dead, effects)) return;
+  const ignored = new Set([...dead, ...deadExtras(state, job)]);
+  if (!isDrain && endIfOverdue(state, job, old, ignored, effects)) return;
 
   const atMs = giveUpMsOf(state, job);
   if (atMs > state.nowMs) effects.push({ type: 'SetTimer', timer: timerOf('stranded', spec.name), atMs });
 
-  const surge = Math.min(maxSurgeOf(spec), old.length);
+  const surge = surgeFor(job, Math.min(maxSurgeOf(spec), old.length), ignored);
   if (surge > job.surge) {
     job.surge = surge;
     matchCount(state, job);
