@@ -79,6 +79,17 @@ export function excuseFailure(state: ControllerState, { stored, instances }: Job
   }
 }
 
+/** Call it when a rank of a run that was given up starts again. The others follow, unless one has a known failure. */
+export function excuseTimeouts(state: ControllerState, { instances }: Job): void {
+  const failed = [...instances.values()].filter(({ phase }) => phase === 'failed');
+  if (failed.some(({ isCancelled, ended }) => isCancelled || ended?.cause !== 'timeout')) return;
+
+  for (const instance of failed) {
+    describeEnd(instance, '');
+    change(state, instance, 'queued');
+  }
+}
+
 /** With `firstOnly`, the others have done their part when the first instance has succeeded. */
 function endWithFirst(state: ControllerState, all: readonly Instance[]): void {
   for (const instance of all) {

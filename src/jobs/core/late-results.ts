@@ -3,6 +3,7 @@ import { ownValue } from '../../base/fields.js';
 import { isTerminal, type TaskStatus } from '../../protocol/messages/task.js';
 import { followersOf } from './after.js';
 import { causeOf } from './ended-task.js';
+import { excuseFailure, excuseTimeouts, keepGangsTogether } from './gang.js';
 import { newTask } from './instances.js';
 import { restartOf } from './policies.js';
 import type { EndOfTask } from './ranges.js';
@@ -11,16 +12,27 @@ import { announceRun } from './runs.js';
 import { reopenRun } from './schedule.js';
 import { type ControllerState, hasResult, type Instance, isBetweenRuns, type Job } from './state.js';
 
+function hasRetry({ job, retries }: Instance): boolean {
+  const { spec } = job.stored;
+  return restartOf(spec) === 'on-failure' && retries < (spec.retries ?? Infinity);
+}
+
 /** Whether a status says more than that the instance has failed at its time limit. */
-function isNews({ job, retries }: Instance, status: TaskStatus): boolean {
+function isNews(instance: Instance, status: TaskStatus): boolean {
   if (status.state === 'TASK_FINISHED') return true;
 
-  // Only the statuses of agents have a uuid. A gang cannot start one instance again.
-  const { spec } = job.stored;
-  if (status.uuid === undefined || spec.gang === true) return false;
+  // Only the statuses of agents have a uuid.
+  return status.uuid !== undefined && (hasRetry(instance) || causeOf(status) !== 'timeout');
+}
 
-  const hasRetry = restartOf(spec) === 'on-failure' && retries < (spec.retries ?? Infinity);
-  return hasRetry || causeOf(status) !== 'timeout';
+/**
+ * Whether the end of a rank outweighs the timeouts of the others. Without a retry, the timeout that has stopped this
+ * rank may be real, and so final. With `firstOnly`, the first rank may have succeeded, however the others have ended.
+ */
+function decidesForGang(rank: Instance): boolean {
+  if (rank.job.stored.spec.firstOnly === true && rank.index > 0) return false;
+
+  return hasRetry(rank) || rank.failedWith === null;
 }
 
 /** A follower that waited for the failure may have undone the run, so the failure then stands. */
@@ -42,9 +54,17 @@ export function takeLateResult(state: ControllerState, status: TaskStatus, end: 
   if (spec.schedule === undefined || ended.cause !== 'timeout' || isCancelled || stopped === true) return false;
   if (!isNews(instance, status) || isFailureHandled(state, job)) return false;
 
+  const isDecisive = decidesForGang(instance);
+
   // The same task ends a second time, which must not count as a restart.
   instance.ended = ended.restarts === undefined ? null : { ...ended, restarts: ended.restarts - 1 };
   end(instance, newTask(state, ended.taskId, ended.agentId, ended.startedMs), status);
+
+  if (spec.gang === true) {
+    if (isDecisive && !hasResult(instance)) excuseTimeouts(state, job);
+    if (causeOf(status) === 'lost') excuseFailure(state, job);
+    keepGangsTogether(state);
+  }
 
   if (isBetweenRuns(job) && (job.counts.failed === 0 || !hasResult(instance))) {
     reopenRun(state, job);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { awaitingCount } from '../../../src/jobs/core/lost-agents.js';
+import { handleStatus } from '../../../src/jobs/core/statuses.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
@@ -227,6 +228,72 @@ for (const [end, reboots, result, started] of [
   });
 }
 
+/** A scheduled gang whose ranks, on a1 and a2, have just started. */
+function scheduledGang(spec: Partial<JobSpec>): ControlledCluster {
+  const gang = { gang: true, count: 2, maxPerAgent: 1, unreachable: 'wait', restart: 'never' } as const;
+  const on = running(2, { ...gang, schedule: '0 3 1 1 *', timeout: '1mins', ...spec });
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(2000);
+  return on;
+}
+
+const RETRIES = { restart: 'on-failure', retries: 2 } as const;
+
+for (const [end, spec, lost, result, attempts] of [
+  ['fail', RETRIES, ['a1', 'a2'], 'FAILED', 3],
+  ['fail', RETRIES, ['a2', 'a1'], 'FAILED', 3],
+  ['fail', { ...RETRIES, firstOnly: true }, ['a2', 'a1'], 'FAILED', 3],
+  ['fail', {}, ['a1', 'a2'], 'FAILED', 1],
+  ['finish', RETRIES, ['a2', 'a1'], 'SUCCEEDED', 1],
+  ['finish', { ...RETRIES, firstOnly: true }, ['a1', 'a2'], 'SUCCEEDED', 1],
+  ['reboot', RETRIES, ['a2'], 'SUCCEEDED', 2],
+  ['reboot', {}, ['a2', 'a1'], 'SUCCEEDED', 2],
+  ['reboot', { ...RETRIES, requeue: false }, ['a1', 'a2'], 'FAILED', 1],
+] as const) {
+  test(`a gang with ${JSON.stringify(spec)} that was given up takes a late "${end}" of ${lost.join(', ')}`, () => {
+    const on = scheduledGang({ ...spec, labels: ends(end === 'fail' ? 'fail' : 'finish', 40_000) });
+    for (const host of [...lost].sort()) {
+      if (end === 'reboot') cutPower(on, host);
+      else on.network.cut('master', host);
+      on.advance(20_000);
+    }
+    on.advance(200_000);
+    assert.deepEqual([on.job().last_run?.state, on.launched.length], ['FAILED', 2]);
+
+    on.failOver();
+    for (const host of lost) {
+      if (end === 'reboot') on.cluster.restartAgent(host, 'disk');
+      else on.network.heal('master', host);
+      on.advance(300_000);
+    }
+    assert.deepEqual([on.job().last_run?.state, on.launched.length], [result, 2 * attempts]);
+  });
+}
+
+test('a late reboot excuses the failure of another rank, but not its timeout', () => {
+  for (const timesOut of [false, true]) {
+    const on = scheduledGang({ labels: ends('fail', 20_000) });
+    cutPower(on, 'a2');
+
+    // Simulated executors enforce no time limits.
+    const { state } = on.cluster.jobs!;
+    const { taskId } = on.infos()[0];
+    const timeout = { taskId, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' } as const;
+    if (timesOut) {
+      on.network.cut('master', 'a1');
+      on.cluster.addAgent('a3', 'cpus:8;mem:4096;ports:[31000-31009]', '');
+      handleStatus(state, timeout, state.nowMs, []);
+    }
+
+    on.advance(200_000);
+    assert.equal(on.job().last_run?.state, 'FAILED');
+
+    on.cluster.restartAgent('a2', 'disk');
+    on.advance(300_000);
+    assert.deepEqual([on.job().last_run?.state, on.launched.length], ['FAILED', timesOut ? 2 : 4]);
+  }
+});
+
 test('a run starts the followers of only one result', () => {
   const on = givenUp('finish', 'succeeded', 'failed');
   on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
@@ -387,6 +454,41 @@ test('an update keeps to maxUnavailable while a machine may only be rebooting', 
   on.advance(60_000);
   assert.deepEqual(commands(on), ['y', 'y']);
 });
+
+test('a bad version of a daemon on the last living machine is rolled back', () => {
+  const on = running(3, { everyAgent: true });
+  cutPower(on, 'a1', 'a2');
+  on.advance(UNREACHABLE_MS);
+
+  on.apply({ ...WEB, everyAgent: true, command: 'y', labels: ends('fail', 100) });
+  on.advance(20_000);
+  assert.deepEqual([commands(on), on.job().healthy], [['x'], 1]);
+  assert.match(on.job().change_failure!, /rolled back/);
+});
+
+for (const failsOver of [false, true]) {
+  test(`an additional instance on a dead machine blocks no update${failsOver ? ' after a failover' : ''}`, () => {
+    const spec = { ...WEB, count: 3, unreachable: 'wait' } as const;
+    const on = running(3, spec);
+    on.apply({ ...spec, command: 'y' });
+    on.advance(2000);
+    cutPower(on, [...on.cluster.executors.values()].at(-1)!.host);
+    assert.deepEqual(commands(on), ['x', 'x']);
+
+    for (let second = 0; second < 300 && !on.tasks().has('web.4'); second++) on.advance(1000);
+    if (failsOver) on.failOver();
+    on.advance(900_000);
+    // The second additional instance serves on, since a regular one has died with the first.
+    assert.deepEqual(commands(on), ['y', 'y', 'y']);
+
+    on.apply({ ...spec, command: 'z' });
+    for (let second = 0; second < 60; second++) {
+      on.advance(1000);
+      assert.ok(on.job().healthy >= 2 && on.infos().length <= 3);
+    }
+    assert.deepEqual([new Set(commands(on)), on.view().versions[0]!.healthy], [new Set(['z']), true]);
+  });
+}
 
 const UPDATED: Partial<JobSpec>[] = [
   { count: 3 },
