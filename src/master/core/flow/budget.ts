@@ -26,8 +26,8 @@ export class Budget {
    */
   total: number;
   /**
-   * Whether `base` suffices to offer every agent once in each allocation interval. If not, half of `base` is spent on
-   * whole events (whole-events.ts).
+   * Whether the rate `base` suffices to offer every agent once in each allocation interval. If not, half of `base` is
+   * spent on occasional large batches of offers, so that clients still get to see every agent (whole-events.ts).
    */
   coversCluster = true;
   /** The minimum number of tokens that a client must have before it is sent an OFFERS event. */

@@ -49,7 +49,10 @@ export function noteAnswered(state: MasterState, { framework, role, madeMs }: Of
     transition(state, recipient, 'answered');
 }
 
-/** Updates the pacing state of a framework that was just sent offers, unless it is known to decline promptly. */
+/**
+ * Call this after sending offers to a framework, so that further offers can be held back until it answers. Frameworks
+ * that are known to decline promptly are exempt.
+ */
 export function noteSent(state: MasterState, { offerHistory, recipients }: Framework): void {
   if (offerHistory.declinesPromptly) return;
   for (const recipient of recipients.values()) transition(state, recipient, 'changed');
@@ -125,8 +128,8 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
-  // `passOn` requests a cycle for the declined agents. Leave out offers for stated demand that were declined without a
-  // filter: nothing keeps the agent from that client, so the cycle would offer it straight back.
+  // Have the declined agents offered to other clients right away. Skip offers that the framework had requested (stated
+  // demand) and then declined without an offer filter: they would go straight back to the same framework.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
     const recipient = recipients.get(role);

@@ -123,7 +123,8 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
       allocator.preemption.hold(offer, agent.id, available);
       performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
 
-      // Apply the call's offer filter to all unused resources of the offer, including those now on offer to others.
+      // The framework has declined whatever it did not use. `performAccept` has set the offer filter only for the part
+      // that was still free, so extend the filter to the part that is now offered to others.
       const rest = { ...offer, resources: offer.resources.minus(needed) };
       if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
       return true;

@@ -15,8 +15,8 @@ const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
 /**
- * When a client resumes gathering after a backoff, it must stop after this time, even if it is still below its fair
- * share. Slow frameworks get more time (`extraHoldMs`).
+ * The time limit for a client's repeated attempt to collect offers for a large task. The attempt ends then even if the
+ * client is still below its fair share. Slow frameworks get more time (`extraHoldMs`).
  */
 const ATTEMPT_MS = 60_000;
 
@@ -26,7 +26,7 @@ function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): G
 }
 
 /**
- * Whether the fair share of the offer's client must be computed, because the latest `reviewShares` did not cover it.
+ * Whether the fair share of the client with this offer is unknown or outdated, so that `reviewShares` must run again.
  */
 export function needsReview(state: MasterState, offer: Offer): boolean {
   if (!offer.framework.recipients.has(offer.role)) return false;
@@ -50,7 +50,10 @@ export function gather(state: MasterState, offer: Offer): boolean {
   return true;
 }
 
-/** Computes how much each client of these frameworks may gather, as if it had gathered nothing yet. */
+/**
+ * Recomputes how much each client of these frameworks may keep locked in unanswered offers, based on its fair share.
+ * Offers that it already keeps are not deducted here; the caller does that with `gather`.
+ */
 export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framework>): void {
   const { flow, allocator, nowMs } = state;
   const holders = [...frameworks].flatMap((framework) => {
@@ -86,8 +89,9 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
 
   const extraMs = extraHoldMs(state, framework, backoffMs > 0);
 
-  // Schedule the next review for the moment at which the client will have held its whole share for too long. By a later
-  // review, other clients might have taken part of that share, and the client would seem to be still gathering.
+  // A client must stop collecting offers once it has held its full fair share for too long without a launch. Check
+  // again at exactly that time. A later check could miss it: others might have taken part of the share by then, and the
+  // client would seem to be still collecting.
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS + extraMs;
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
@@ -97,8 +101,8 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
     fromMs = nowMs + backoffMs;
   }
 
-  // A client whose optimistic offers already cover what it lacks of its fair share need not gather more,
-  // unless it is so slow that others may take them before it responds.
+  // If the client could reach its fair share by accepting the optimistic offers that it has, nothing needs to be locked
+  // for it. A slow client is the exception: others might take those resources before it answers.
   const isCovered = optimisticMilli >= lackingMilli && extraMs === 0;
   const leftMilli = nowMs >= fromMs && !isCovered ? lackingMilli : 0;
   const slackMilli = ownMilli - lackingMilli;
@@ -120,11 +124,11 @@ export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistor
 }
 
 /**
- * How much longer than usual a slow framework may keep gathered offers.
+ * The extra time for which a slow framework may keep offers locked while it collects resources for a large task.
  *
- * A framework whose quickest answer took 10 to 60 s gets that time. One that has never answered gets unlimited time,
- * until its oldest offer is a minute old. A framework that has never tried to launch a task gets no extra time in its
- * first attempt.
+ * If its quickest answer so far took between 10 and 60 s, that is the extra time. If it has never answered, there is no
+ * limit until its oldest offer is a minute old. But on its first attempt to collect, a framework gets extra time only
+ * if it has ever tried to launch a task.
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
   const { offerState, offerHistory, offers, optimisticOffers } = framework;
@@ -155,8 +159,9 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
       lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
 
-      // Resources are handed out in whole tasks, so a competitor may always be one task ahead. The share therefore
-      // counts as reached if the missing amount is smaller than both this offer and `extraMilli`.
+      // Allow some tolerance: resources are handed out in whole tasks, so another client may always be one task ahead.
+      // The fair share counts as reached if the gap is smaller than this offer, and the client already has more than
+      // the weights alone would give it (the gap is below `extraMilli`).
       if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }

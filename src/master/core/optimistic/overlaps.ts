@@ -29,7 +29,10 @@ export function availableOn({ allocator, preemption }: MasterState, agent: Agent
   return available;
 }
 
-/** What would be free on an agent if the other frameworks declined their exclusive offers, except gathered offers. */
+/**
+ * What would be free on an agent if the other frameworks declined their exclusive offers. Offers that a client is
+ * allowed to keep for a large task (`gathered`) still count as taken.
+ */
 export function obtainable(state: MasterState, agent: Agent, framework: Framework | null): Resources {
   const others = [...agent.offers].filter((offer) => {
     return (offer.framework !== framework || offer.isForDemand) && !state.optimistic.gathered.has(offer);
@@ -127,8 +130,8 @@ export function fragmentsIn(state: MasterState, { framework, agent, role }: Gran
 }
 
 /**
- * Trims a grant so that the framework can use it together with its optimistic offers. The rest returns to the
- * allocator.
+ * Trims the resources for a new offer, so that the framework could accept it together with the optimistic offers that
+ * it already has, without exceeding the agent or its quota. What is cut off returns to the allocator.
  */
 export function trimGrant(state: MasterState, to: Grantee, granted: Resources): Resources {
   const { allocator, nowMs } = state;
@@ -156,7 +159,8 @@ export function trimGrant(state: MasterState, to: Grantee, granted: Resources): 
     transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
   }
 
-  // Check the offer filters again for the trimmed resources: the engine has checked only the whole grant.
+  // The trimmed offer may be something that the framework has already declined. The allocator has checked the offer
+  // filters only against the untrimmed resources, so check them again.
   const grant = { frameworkId: framework.id, role, agentId: agent.id, resources: granted };
   const isCut = !trimmed.isEmpty && !trimmed.equals(granted);
   if (!isCut || !allocator.optimistic.isRefused({ ...grant, resources: trimmed })) return trimmed;

@@ -49,13 +49,15 @@ export interface WaitingAccept<Offer> {
   readonly laterCalls: SchedulerCall[];
 }
 
-/** How a client gathers offers (gathering.ts). */
+/** The limits within which a client may keep unanswered offers locked, to collect resources for a large task. */
 export interface Gathering {
-  /** The earliest time at which the client may gather. */
+  /** The earliest time at which the client may keep unanswered offers locked to collect resources for a large task. */
   fromMs: number;
-  /** When the client last had to stop gathering. */
+  /** When the client last lost the right to keep unanswered offers locked, because it launched nothing on them. */
   stoppedMs: number;
-  /** How long the client must wait before it gathers again; 0 after a launch or REVIVE. */
+  /**
+   * How long the client must wait before it may again keep offers locked for a large task; 0 after a launch or REVIVE.
+   */
   backoffMs: number;
   /** The resource, such as `cpus`, in which the client's fair share is measured. */
   resource: string;
@@ -75,11 +77,17 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly offers: Map<OfferId, Offer>;
   /** The frameworks that have optimistic offers. */
   readonly holders: Set<Framework>;
-  /** The offers that would have become optimistic, but stay exclusive because their clients are gathering. */
+  /**
+   * The unanswered offers that stay exclusive beyond the usual time, so that their clients can collect enough resources
+   * for a large task (gathering.ts).
+   */
   readonly gathered: Set<Offer>;
-  /** The gathering state of each client. */
+  /** For each client: how much it may keep locked in unanswered offers, and from when (gathering.ts). */
   readonly gatherings: WeakMap<Recipient, Gathering>;
-  /** When each framework's offers are next checked for their age. An item is stale if it differs from `checkMs`. */
+  /**
+   * The scheduled checks for offers that have been unanswered for too long, earliest first. An entry is outdated if its
+   * `atMs` no longer equals the framework's `checkMs`.
+   */
   readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
   /** The waiting ACCEPT calls of each agent, oldest first. No list is empty. */
   readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
@@ -93,7 +101,9 @@ export interface OptimisticState<Agent, Framework, Offer> {
   mayExceedQuota: boolean;
   /** When the timer `optimistic` fires. */
   timerMs: number;
-  /** When the optimistic and gathered offers were last reviewed. */
+  /**
+   * When long-unanswered offers were last checked against fair shares, quotas and the scheduler's plans (review.ts).
+   */
   reviewMs: number;
   /** When the next periodic review is due. */
   nextReviewMs: number;
