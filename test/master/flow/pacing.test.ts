@@ -342,6 +342,17 @@ test('pools do not save their initial tokens until the offers of the others beco
   assert.ok(count > 0 && count <= 100 + 100 + 150, `${count} offers`);
 });
 
+test('a small budget does not delay the offers of agents that join after SUBSCRIBE', () => {
+  const world = cluster(5, { offerBudget: 30 });
+  const peer = world.framework();
+  world.advance(20_000);
+  assert.equal(peer.offers().length, 5);
+
+  for (let n = 0; n < 280; n++) world.agent();
+  world.advance(2000);
+  assert.equal(peer.offers().length, 280);
+});
+
 const SCARCE = [
   ['few agents have a GPU', 'cpus:32;mem:4096;gpus:1', 400, 'cpus:1;mem:64;gpus:1'],
   ['all agents have a GPU', 'cpus:32;mem:4096;gpus:1', 0, 'cpus:1;mem:64;gpus:1'],

@@ -24,6 +24,10 @@ test(`the laws of the flow of offers hold in ${RUNS} random plays`, () => {
   }
 });
 
+test('rations do not help a new pool or a slow framework to lock the agents', () => {
+  for (const seed of [533, 4601]) assert.deepEqual(judge(randomPlay(seed)).breaches, [], `play ${seed}`);
+});
+
 test("a framework that revives after each task launches half of the tasks, but not under Mesos' flow", () => {
   const [own, mesos] = [undefined, MESOS_FLOW].map((flow) => {
     const { clients } = judge(KNOWN_PLAYS['reviving-after-each-task'], flow).ledger;

@@ -48,6 +48,7 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
     client: state.allocator.steering.clientOf(framework.id, role),
     sinceMs: nowMs,
     bucket: { tokens: 0, refilledAt: 0 },
+    knownAgents: agents.size,
     state: 'open',
     untilMs: Infinity,
     maxEvent: Infinity,
@@ -70,6 +71,20 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
   const ofBudget = Math.min(agents.size, SUBSCRIBE_SECONDS * budget.basePerClient);
   budget.set(recipient.bucket, nowMs, Math.max(budget.depth, agents.size / recipients.size, ofBudget));
   transition(state, recipient, 'changed');
+}
+
+/**
+ * Gives a client tokens for its equal part of the agents by which the cluster has grown. So it gets its part of all
+ * agents whether they register before or after it subscribes, as after a failover or when an autoscaler adds machines.
+ */
+export function creditNewAgents({ flow, agents, nowMs }: MasterState, recipient: Recipient): void {
+  const { budget, recipients } = flow;
+  const added = agents.size - recipient.knownAgents;
+  recipient.knownAgents = agents.size;
+  if (added <= 0) return;
+
+  const tokens = budget.tokensOf(recipient.bucket, nowMs) + added / recipients.size;
+  budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
 }
 
 function removeRecipient(state: MasterState, framework: Framework, recipient: Recipient): void {
@@ -137,14 +152,14 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 /**
  * Lifts the size limit on a client's OFFERS events, once it has been offered all available agents.
  *
- * If the client hoards these offers while other frameworks have offers too, it also loses the extra rate-limit tokens
- * from its SUBSCRIBE. Otherwise each of several hoarding frameworks would later be offered the whole cluster in one
- * burst, when the others' offers stop being exclusive.
+ * If the client hoards these offers, it also loses the extra rate-limit tokens from its SUBSCRIBE. Otherwise each of
+ * several hoarding frameworks would later be offered the whole cluster in one burst, when the others' offers stop being
+ * exclusive.
  */
-export function noteSeenAll({ flow: { budget }, frameworks, offered, nowMs }: MasterState, recipient: Recipient): void {
+export function noteSeenAll({ flow: { budget }, frameworks, nowMs }: MasterState, recipient: Recipient): void {
   const { bucket, hasRevived, frameworkId } = recipient;
   recipient.maxEvent = Infinity;
-  if (hasRevived || bucket.tokens <= budget.depth || offered.size < 2) return;
+  if (hasRevived || bucket.tokens <= budget.depth) return;
 
   const [oldest] = frameworks.get(frameworkId)!.offers;
   if (oldest !== undefined && nowMs >= oldest.madeMs + KEPT_MS) budget.set(bucket, nowMs, budget.depth);

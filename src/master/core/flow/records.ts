@@ -39,6 +39,8 @@ export interface Recipient {
   readonly client: Client;
   readonly sinceMs: number;
   readonly bucket: Bucket;
+  /** The number of agents at the latest periodic allocation run, or when the client began to take offers. */
+  knownAgents: number;
   /** The client's pacing state, which lasts at most until `untilMs`. Only client-state.ts changes these two fields. */
   state: 'open' | 'awaiting' | 'throttled' | 'rationed' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;

@@ -10,7 +10,7 @@ import { offerToProtected, protectAwaited } from './awaited.js';
 import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
 import { Events } from './events.js';
 import { equalPart } from './rations.js';
-import { noteSeenAll } from './recipients.js';
+import { creditNewAgents, noteSeenAll } from './recipients.js';
 import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
@@ -73,6 +73,7 @@ function tick(state: MasterState): void {
   for (const recipient of flow.recipients.values()) {
     if (recipient.state === 'open' && !flow.opened.has(recipient)) noteSeenAll(state, recipient);
 
+    creditNewAgents(state, recipient);
     transition(state, recipient, 'changed');
     pauseIfSplit(state, recipient);
   }
