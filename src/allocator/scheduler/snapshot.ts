@@ -1,6 +1,6 @@
 /**
- * Saves the scheduler's state in allocator snapshots, and restores it. The serial number and age of a request are saved
- * with the request instead.
+ * Saves the scheduler's state in allocator snapshots, and restores it. This module does not save a request's serial
+ * number and age, which are stored with the request itself.
  */
 import { invalid } from '../../base/errors.js';
 import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
@@ -37,8 +37,9 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
 }
 
 /**
- * Derives claims from a snapshot written by release 0.1, which did not have them. A request gets a claim if it had a
- * promised start time, or if resources were held for it. The first pass chooses the agents of these claims.
+ * Creates the claims (resources kept free for waiting requests) for a snapshot from release 0.1, which predates claims.
+ * A request gets a claim if it had a promised start time, or if resources were held for it. The scheduler assigns
+ * agents to these claims in its first pass.
  */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };

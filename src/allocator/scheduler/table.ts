@@ -1,6 +1,6 @@
 /**
- * The scheduler's part of the allocator's state. The rest of the allocator only reports changes to this table, which
- * costs almost nothing while there are no jobs and no requests with a duration.
+ * The scheduler's part of the allocator's state. The rest of the allocator only records changes here. That costs almost
+ * nothing while the scheduler has no work (no jobs, and no requests with a duration).
  */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -16,12 +16,13 @@ export interface KnownEnd {
   readonly endMs: number;
   /** True if `endMs` is a guess, false if a time limit enforces it. */
   readonly isEstimate: boolean;
-  /** The amounts by pool and resource name (`keyOf` in cluster/pools.ts). */
+  /** The amounts, by resource name and pool (unreserved, or reserved for a role). See `keyOf` in cluster/pools.ts. */
   amounts: Quantities;
 }
 
 /**
- * The stored form of a promised start. It refers to the request and its agents by ids that stay valid after a failover.
+ * A start time that was promised to a waiting request, in its stored form. The request and agent ids in this record
+ * stay valid after a failover.
  */
 export interface PromisedStart {
   readonly frameworkId: string;
@@ -67,25 +68,25 @@ export class SchedulerTable {
   /** The GPUs of each agent that has several GPU models, by agent index. */
   readonly gpus = new Map<number, readonly Gpu[]>();
   /**
-   * By role name: the time until which the role's requests are promised no new start times. A role is paused like this
-   * after it has used a claim to start ahead of a framework with a lower or equal share, so that the framework can
-   * catch up.
+   * For each role name: when the role's cooldown ends. A request with a claim (resources kept free for it) can start
+   * ahead of a framework with a lower or equal share. To let that framework catch up, the request's role then enters a
+   * cooldown, during which the scheduler promises the role no new start times.
    */
   readonly cooldowns = new Map<string, number>();
   /**
    * For each framework that gets ordinary offers: the agents on which it has launched tasks since the last complete
-   * pass. Used to detect that a framework is taking resources for which a request ahead of it is waiting.
+   * pass. The scheduler checks these agents to see whether the framework has overtaken a waiting request.
    */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
   /** Built when the first request waits, and dropped once no request has waited for a minute. */
   cache: SchedulerCache | null = null;
   /**
-   * The task classes that did not fit in the last pass. Preemption reads them later, to decide for whom to free
-   * resources; it runs less often than the scheduler.
+   * The task classes (groups of equivalent requests) that did not fit in the last pass. They are saved for the
+   * preemption check, which runs less often than the scheduler and may free resources for them.
    */
   unfit: readonly TaskClass[] = [];
-  /** Whether tasks of this shape might be allowed to preempt others; null if preemption is off. */
+  /** Whether tasks with these requirements might be allowed to preempt other tasks; null if preemption is off. */
   mayPreempt: ((shape: Shape) => boolean) | null = null;
   /**
    * The resources in unanswered offers, for each role and client (pass/open-offers.ts). Null except during an
@@ -137,8 +138,8 @@ export class SchedulerTable {
   }
 
   /**
-   * Records that a framework has launched a task on an agent, so that the next pass can check whether it has overtaken
-   * a waiting request. Ignores frameworks whose tasks are all placed by the scheduler.
+   * Records that a framework has launched a task on an agent. The next pass checks whether the launch overtook a
+   * waiting request. Does nothing if the scheduler places all of this framework's tasks.
    */
   noteLaunch(client: Client, index: number): void {
     if (this.queues.byClient.has(client) || this.onlyPlanned.has(client)) return;

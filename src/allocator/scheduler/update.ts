@@ -67,8 +67,8 @@ function takeClients(state: AllocatorState): Client[] {
 }
 
 /**
- * Returns the changed queued requests, and clears that set. If a framework was activated or deactivated, or has new
- * capabilities, all its requests count as changed.
+ * Returns the queued requests that have changed, and clears their change marks. If a framework was activated or
+ * deactivated, or has new capabilities, all its requests count as changed.
  */
 function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] {
   for (const [{ role, framework }, queue] of queues.byClient) {
@@ -140,8 +140,8 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
   if (changedIds.size > 0) rankRows(cache);
   for (const client of clients) updateStated(state, cache, client);
 
-  // Some requests keep the resources of their finished tasks for reuse. Refresh such a request if one of the agents
-  // concerned was added, removed or changed.
+  // When a task ends, its request may keep the resources on that agent for reuse. Refresh such a request if that agent
+  // was added, removed or changed.
   const keepers =
     changedIds.size === 0
       ? []
@@ -158,9 +158,9 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 }
 
 /**
- * Reads the changed agents into the cache. Returns the ids of the agents that were added, removed or reconfigured
- * (`changedIds`). Also returns the agents whose capacity may have changed (`reshaped`), which includes agents on which
- * a service has started or ended.
+ * Reads the changed agents into the cache. In the result, `changedIds` names the agents that were added, removed or
+ * reconfigured. `reshaped` lists the agents whose capacity may have changed. Starting or ending a service counts as a
+ * change of capacity, since a service holds its resources indefinitely.
  */
 function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;

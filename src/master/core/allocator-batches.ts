@@ -28,7 +28,7 @@ export interface AllocatorAgent {
   readonly domain: FaultDomain | null;
 }
 
-/** Consecutive agents with the same total, capabilities and domain. */
+/** A batch of consecutively added agents that have the same total resources, capabilities and fault domain. */
 interface NewAgents extends Pick<AllocatorAgent, 'total' | 'capabilities' | 'domain'> {
   readonly ids: AgentId[];
   readonly hostnames: string[];
@@ -65,9 +65,7 @@ export class AllocatorBatches {
     this.agents.used.push(used);
   }
 
-  /**
-   * Throws MeteError if the allocator could not add or update this agent, given that the buffered agents are added too.
-   */
+  /** Throws MeteError if the allocator could not add or update this agent. Buffered agents count as already added. */
   checkAgent(id: string, agent: Pick<AllocatorAgent, 'total'> & Partial<AllocatorAgent>): void {
     const { agents } = this;
     if (agents?.total.equals(agent.total) === true && !agents.ids.includes(id as AgentId)) {

@@ -1,4 +1,4 @@
-/** Quotas of the registry in the allocator's format. */
+/** Converts the quotas stored in the registry to the allocator's format. */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { Quota } from '../../allocator/roles/role-tree.js';
 import type { QuotaEntry } from '../../protocol/stored/registry.js';

@@ -1,6 +1,6 @@
 /**
- * The permissions that calls of frameworks, agents and operators require, and the error messages for missing ones,
- * worded as in Mesos. If no ACLs are configured, each check costs only one comparison.
+ * Defines the permissions needed for each call from a framework, agent or operator. Error messages for missing
+ * permissions are worded as in Mesos. If no ACLs are configured, each check costs only one comparison.
  *
  * Facts: the behaviour follows `ActionObject` and its uses in Mesos' master.
  */
@@ -98,10 +98,10 @@ const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthoriz
 
 /**
  * Whether tasks should run as the principal's dedicated Unix user (`mete-task` in ACLs) instead of the submitter's
- * login name. They do if the ACL `run_tasks` forbids the login name, but permits the dedicated user.
+ * login name. They should if the ACL `run_tasks` forbids the login name, but permits the dedicated user.
  *
- * The caller then sets the framework's user to root, which selects the agent's default user. So the result is false if
- * the ACL permits root: the tasks could really run as root, without anyone asking for it.
+ * To make the switch, the caller sets the framework's user to root, which means "use the agent's default user". If the
+ * ACL permitted root, the tasks could then run as root by accident, so this function returns false in that case.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;
@@ -116,9 +116,9 @@ export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: Frame
 }
 
 /**
- * Chooses the Unix user for a task that names none, if its framework's user is root or empty. The result is the first
- * of the agent's default users that the ACLs permit, or undefined if there is none. For a container image, root is
- * tried first, since the image sets its own user.
+ * Chooses the Unix user for a task that does not specify a user. This applies only if the framework's user is root or
+ * empty. Tries the agent's default users in order, and returns the first that the ACLs permit, or else undefined. For a
+ * container image, root is tried first, since the image sets its own user.
  */
 export function defaultUserOf(
   { authorizer }: MasterState,
@@ -143,7 +143,7 @@ export function containerOf({ container, executor }: TaskInfo): ContainerInfo | 
   return executor === undefined ? container : executor.container;
 }
 
-/** The FrameworkInfo with the user under which this agent will run the task. */
+/** Returns the FrameworkInfo, with `user` replaced by the agent's default user if that default applies. */
 function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: TaskInfo): FrameworkInfo {
   const user = defaultUserOf(state, framework, agent, task && containerOf(task));
   return user === undefined ? framework.info : { ...framework.info, user };
@@ -315,7 +315,7 @@ function topReservation(resource: Resource): Reservation | undefined {
   return resource.reservations?.at(-1);
 }
 
-/** Returns one required permission for each distinct role for which the resources are reserved. */
+/** Returns the required permissions: one for each distinct role in the resources' reservations. */
 function byRole(action: Action, resources: readonly Resource[]): Permission[] {
   const permissions = new Map<string, Permission>();
   for (const resource of resources) {
@@ -356,8 +356,8 @@ function reservationUpdatePermissions(resources: readonly Resource[], source: re
 }
 
 /**
- * The permissions needed to unreserve resources. ACLs grant them by the principal that made each reservation. For
- * reservations that were made without a principal, a single general permission is checked.
+ * The permissions needed to unreserve resources. Each permission names the principal that made the reservation, because
+ * ACLs match on that principal. Reservations made without a principal share one general permission.
  */
 function unreservePermissions(
   resources: readonly Resource[],

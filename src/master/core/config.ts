@@ -24,8 +24,9 @@ export interface MasterConfig {
    */
   readonly reofferIntervalMs?: number;
   /**
-   * Whether the master rate-limits each framework's offers, and offers a declined agent to the other frameworks before
-   * the same one gets it again (docs/internals/offer-flow.md). Default: true. If false, offers are sent as in Mesos.
+   * Enables two changes to the flow of offers (docs/internals/offer-flow.md). The master rate-limits each framework's
+   * offers. And when a framework declines an agent, the other frameworks are offered that agent first. Default: true.
+   * If false, offers are sent as in Mesos.
    */
   readonly adaptiveOffers?: boolean;
   /**
@@ -34,9 +35,9 @@ export interface MasterConfig {
    */
   readonly optimisticOffers?: boolean;
   /**
-   * The maximum number of offers per second that no framework has asked for, summed over all frameworks. By default it
-   * grows with the number of frameworks (flow/budget.ts). There is no limit if this is 0, or if frameworks are to be
-   * offered all agents at once (`allocator.firstOffers` is unlimited).
+   * Limits unsolicited offers to this many per second, summed over all frameworks. The default grows with the number of
+   * frameworks (flow/budget.ts). There is no limit if this is 0, or if frameworks are to be offered all agents at once
+   * (`allocator.firstOffers` is unlimited).
    */
   readonly offerBudget?: number;
   /** The settings of preemption. If they are absent, no task is preempted. */
@@ -47,8 +48,8 @@ export interface MasterConfig {
   /** Timeout for a disconnected agent to reregister; after it the agent is unreachable. */
   readonly agentReregisterTimeoutMs?: number;
   /**
-   * How long service discovery keeps listing the instances on unreachable agents during an outage. The default is twice
-   * the total ping timeout.
+   * During an outage (most agents are silent at once): how long service discovery keeps listing the instances on
+   * unreachable agents. The default is twice the total ping timeout.
    */
   readonly outageListingTimeoutMs?: number | 'unlimited';
   /**
@@ -118,7 +119,7 @@ const SECOND = 1000;
 const MINUTE = 60 * SECOND;
 const WEEK = 7 * 24 * 60 * MINUTE;
 
-/** The default configuration, which is also that of the flags of `mete master`. */
+/** The default configuration. The flags of `mete master` use the same defaults. */
 export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
   adaptiveOffers: true,

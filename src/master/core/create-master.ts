@@ -20,7 +20,7 @@ import { noteStoredIds } from './id-numbers.js';
 
 /**
  * The options for the allocator. The allocator can ramp up a framework's offers, starting with a few agents
- * (`firstOffers`). With `adaptiveOffers` that is turned off, because the master rate-limits offers itself.
+ * (`firstOffers`). `adaptiveOffers` disables this ramp-up, because the master then rate-limits offers itself.
  */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;

@@ -12,8 +12,8 @@ import type { LinkId } from '../../base/core.js';
  */
 interface Contention<Framework> {
   /**
-   * The frameworks that hold leases (reusable worker tasks), each with its latest notification: the connection on which
-   * it was sent, and whether it said that other frameworks are waiting.
+   * The frameworks that hold leases (reusable worker tasks). Each value describes the last notification sent to the
+   * framework: `link` is the connection used, and `isContended` says whether other frameworks were waiting.
    */
   readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
   /** The frameworks that may be waiting for resources. A check removes each framework that it finds satisfied. */
@@ -22,14 +22,14 @@ interface Contention<Framework> {
 }
 
 /**
- * The state of the background check that warns frameworks of requests that even an idle cluster could not meet
- * (frameworks/unmet-demand.ts).
+ * The state of a background check (frameworks/unmet-demand.ts). The check warns a framework if even an idle cluster
+ * could not satisfy one of its requests.
  */
 export interface DemandChecks<Framework extends object> {
   /** The frameworks that have yet to be checked, first in, first out. */
   readonly waiting: Set<Framework>;
   checkedMs: number;
-  /** The unsatisfiable requests of which each framework was last warned, as JSON. */
+  /** For each framework: the unsatisfiable requests listed in its last warning, as JSON. */
   readonly reported: WeakMap<Framework, string>;
   /**
    * The id of an agent that was large enough for a recently checked request. The next check tries this agent first, to

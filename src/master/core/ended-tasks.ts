@@ -1,5 +1,6 @@
 /**
- * Queues an ended task for the history on disk (docs/run/history.md), at most once. Does nothing if the history is off.
+ * Queues an ended task to be written to the on-disk history (docs/run/history.md). Each task is queued at most once.
+ * Does nothing if the history is disabled.
  */
 import type { Agent, MasterState, Task } from './state.js';
 

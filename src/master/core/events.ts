@@ -1,4 +1,7 @@
-/** Events and effects of the master's core, in addition to those of every core (base/core.ts). */
+/**
+ * The inputs (events) and outputs (effects) of the master's core, which is its logic without I/O. They extend the
+ * generic events and effects in base/core.ts.
+ */
 import type { Acls } from '../../authorizer/acls.js';
 import type { AuditEntry } from '../../base/audit.js';
 import type { DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
@@ -128,15 +131,15 @@ export type MasterEvent =
       readonly link: LinkId;
       readonly principal: string | null;
       /**
-       * What the peer's certificate lets it act as: master, agent or user. Absent if the certificate names no purpose,
-       * or the peer has authenticated without one.
+       * The purposes for which the peer's certificate is valid: master, agent or user. Absent if the certificate names
+       * no purpose, or if the peer authenticated without a certificate.
        */
       readonly purposes?: readonly Purpose[];
       /** True if the peer has protocol version 1 or 2; absent for later versions. */
       readonly isOlder?: boolean;
       /**
-       * True if the peer has protocol version 4 or lower. Such an agent keeps the FrameworkInfo that it already has,
-       * and ignores the one in a launch. So the master must send it every update.
+       * True if the peer has protocol version 4 or lower. Such an agent ignores the FrameworkInfo in a launch message
+       * if it already has a copy. So the master must send these agents every FrameworkInfo update.
        */
       readonly keepsFrameworkInfo?: boolean;
     }

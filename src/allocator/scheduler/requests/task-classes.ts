@@ -1,4 +1,8 @@
-/** Groups waiting requests into task classes, claim groups and user queues, and keeps these sorted incrementally. */
+/**
+ * Groups waiting requests at three levels, and keeps the groups sorted as requests come and go. A task class holds
+ * equivalent requests. A claim group holds the classes that need the same agents. A user queue holds all classes of one
+ * user and priority tier.
+ */
 import { insertionPoint } from '../../../base/insertion-point.js';
 import type { SchedulerCache, Entry, TaskClass, ClaimGroup, Shape, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
@@ -18,7 +22,7 @@ function positionOf(taskClass: TaskClass): number {
   return insertionPoint(taskClass.claimGroup.queue.classes, (other) => isBefore(other.entries[0]!, head));
 }
 
-/** Applies `change` to the entries of a class, and re-sorts the class in its user's queue. Returns its new index. */
+/** Applies `change` to a class's entries, and re-sorts its user's queue. Returns the class's new index in the queue. */
 function changeEntries(taskClass: TaskClass, change: (entries: Entry[]) => void): number {
   const { entries, claimGroup } = taskClass;
   const { classes } = claimGroup.queue;

@@ -1,6 +1,6 @@
 /**
- * Estimates when waiting requests will start. Estimates are computed on demand, and affect no decision. The requests
- * are placed one by one, in scheduling order, on a copy of the agent rows. Backfill is not predicted.
+ * Estimates when waiting requests will start. Estimates are computed on demand, and do not affect scheduling. A
+ * simulation places the requests one by one, in scheduling order, on a copy of the cached agents. It ignores backfill.
  */
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
@@ -13,12 +13,12 @@ import { isBefore } from '../order.js';
 import { shareOfStart } from '../pass/shares.js';
 import { FairQueue } from '../pass/fair-queue.js';
 
-/** The maximum number of agents that one estimation examines. Requests that it does not reach get no estimate. */
+/** The work limit of a simulation, in agents examined. Any requests that are left at that point get no estimate. */
 const MOST_ROWS = 100_000;
-/** The maximum number of attempts to place a request in one estimation. */
+/** The maximum number of placement attempts in one simulation, summed over all requests. */
 const MAX_ATTEMPTS = 1000;
 
-/** The maximum number of tasks of a job array that one attempt places. */
+/** A simulated placement attempt covers at most this many tasks of a job array. */
 const TASKS_PER_ATTEMPT = 64;
 
 /** A copy of the cached agents, on which the future placement of waiting tasks is simulated. */
@@ -61,8 +61,8 @@ export class Forecast {
     const isAfterOthers = first.some(({ row }) => this.booked.has(row));
     const tasks = first.reduce((sum, one) => sum + one.tasks, 0);
 
-    // Mark the resources as used in the simulation. A gang takes all of them at `startMs`, in one step for each agent.
-    // Independent tasks take theirs as they become free (the second loop).
+    // Mark the resources as used in the simulation. A gang's tasks all start at `startMs` (first loop). Independent
+    // tasks start as resources become free on each agent (second loop).
     const booked = taskClass.gangSize > 1 ? first : [];
     for (const placement of booked) this.book(taskClass, placement, startMs);
 
@@ -95,7 +95,10 @@ export class Forecast {
     this.booked.add(after);
   }
 
-  /** Adds the tasks of existing `start` claims to the simulation. `isChosen` selects the claims by their request. */
+  /**
+   * Adds waiting tasks to the simulation if they already have a `start` claim (resources kept free for them). Only
+   * requests that satisfy `isChosen` are included.
+   */
   bookClaims(isChosen: (owner: Entry) => boolean): void {
     for (const { owner, parts, fromMs } of this.cache.claims) {
       if (isChosen(owner)) for (const part of parts) this.book(owner.taskClass!, part, Math.max(fromMs, this.nowMs));
@@ -122,9 +125,9 @@ export function firstOfQueue({ classes }: UserQueue, most: number): Entry[] {
 }
 
 /**
- * Simulates placing the waiting tasks that have no claim, in scheduling order. Stops at the first request for which
- * `isDone` returns true, or at the work limit. Returns the estimated starts; `isReached` says whether `isDone` caused
- * the stop.
+ * Simulates placing the waiting tasks in scheduling order, and returns their estimated starts. Skips tasks that have
+ * already claimed resources. The simulation stops at its work limit, or when `isDone` returns true for the next
+ * request. In the latter case, `isReached` is true.
  */
 export function bookInOrder(
   state: AllocatorState,
@@ -136,8 +139,8 @@ export function bookInOrder(
   const lists = new Map<UserQueue, Entry[]>();
   const fairQueue = new FairQueue(state, cache, (cursor) => {
     const { queue, at } = cursor;
-    // Sort a user's requests lazily. The first is known without sorting, and the simulation usually reaches its work
-    // limit before it needs the second.
+    // Sort a user's requests lazily. The user's first request is known without sorting, and the simulation usually hits
+    // its work limit before reaching that user's second request.
     if (at === 0) return queue.classes[0]!.entries[0]!;
     if (!lists.has(queue)) lists.set(queue, firstOfQueue(queue, most));
     return lists.get(queue)![at] ?? null;
@@ -170,7 +173,10 @@ export function bookInOrder(
   return { starts, isReached: false };
 }
 
-/** The estimates of the requests without a claim, by serial number. They are kept for an allocation interval. */
+/**
+ * The estimated starts of the requests that have not claimed resources, keyed by the request's serial number. A result
+ * that is costly to compute is reused for an allocation interval.
+ */
 export function estimatesOf(state: AllocatorState, cache: SchedulerCache): ReadonlyMap<number, Estimate> {
   const { clockMs, settings } = state;
   const known = cache.estimates;

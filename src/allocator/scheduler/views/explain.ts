@@ -39,7 +39,7 @@ export interface QueueExplanation {
   readonly exceedsLimit: boolean;
   /** The unused part of the quota limit is too small for the request. */
   readonly lacksQuota: boolean;
-  /** The other request that has claimed the unused part of the quota limit. */
+  /** The request that blocks this request by having claimed the role's remaining quota. */
   readonly quotaHeldFor: RequestName | null;
   /** No suitable agent has the request's fixed ports. */
   readonly lacksPorts: boolean;
@@ -57,27 +57,28 @@ export interface QueueExplanation {
   /** Agents that have enough free resources, but are avoided because tasks have failed there. */
   readonly avoided: readonly string[];
   /**
-   * Agents that have enough free resources, but that the job has excluded: it could not use a recent offer from them,
-   * or it needs them for instances that have their volumes there.
+   * Agents that have enough free resources, but that the job has excluded. A job excludes an agent if a recent offer
+   * from that agent was unusable, or if the agent is needed for instances whose volumes are there.
    */
   readonly unusable: readonly string[];
   /** Agents that have enough free resources, but already run `maxPerAgent` tasks of the request. */
   readonly atMaximum: readonly string[];
-  /** Agents with enough free resources on which a task would run into a maintenance window. */
+  /** Agents that have enough free resources, but whose maintenance window would overlap the task's run. */
   readonly inMaintenance: readonly string[];
   /** For a request that needs whole agents: the agents that have enough free resources, but also run other tasks. */
   readonly partlyUsed: readonly string[];
-  /** Agents with enough free resources on which one of the request's fixed ports is taken. */
+  /** Agents that have enough free resources, but where one of the request's fixed ports is already in use. */
   readonly takenPorts: readonly string[];
   /** Agents with enough free GPUs, but not of the required model. */
   readonly otherGpus: readonly string[];
-  /** Agents with enough free resources that are held for other requests. */
+  /** Agents whose free resources would be enough, but are being held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
-  /** Whether the request could borrow resources that are claimed for another request, if it had a short duration. */
+  /** Whether a short duration would let this request borrow resources that are being kept free for another request. */
   readonly couldBorrow: boolean;
   /**
-   * The claimed agents on which a task without a time limit must end before the waiting tasks fit. These are agents
-   * that this request has claimed. If it has none, they are those of another request from which it could borrow.
+   * The agents where a claim (resources kept free for a request) is blocked until a task without a time limit ends.
+   * This normally refers to the request's own claim. If the request has claimed no agents, it refers to a claim whose
+   * resources the request could borrow.
    */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */

@@ -1,4 +1,7 @@
-/** The positions of waiting requests for `mete jobs --queue`: the order in which they would start if all fitted. */
+/**
+ * Computes the queue positions that `mete jobs --queue` shows: the order in which the waiting requests would start if
+ * there were room for all of them.
+ */
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import type { Entry, UserQueue } from '../model.js';
@@ -12,7 +15,7 @@ function inOrder(queue: UserQueue): Entry[] {
   return [...entries.filter((one) => claimOf(one) !== null), ...entries.filter((one) => claimOf(one) === null)];
 }
 
-/** The position of each request that waited in the last pass, from 1. */
+/** The 1-based queue position of each request that was waiting in the scheduler's last pass. */
 export function positionsOf(state: AllocatorState): Map<Entry, number> {
   const { cache } = state.scheduler;
   const positions = new Map<Entry, number>();

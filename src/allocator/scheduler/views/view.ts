@@ -1,4 +1,7 @@
-/** The planned starts of requests: the time of their claim, or else an estimate. */
+/**
+ * Reports when waiting requests are planned to start. If a request has a claim (resources kept free for it), the claim
+ * gives the start time. Otherwise the time is estimated.
+ */
 import type { AgentRecord } from '../../agents/agent-record.js';
 import { requestsOf } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
@@ -31,8 +34,8 @@ export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | u
 }
 
 /**
- * Whether request `a` is shown as starting before `b`, which has the same user and priority tier. Queue order decides,
- * unless both need the same agents and one of them has claimed resources: then that one comes first.
+ * Whether request `a` is shown as starting before request `b` of the same user and priority tier. Normally queue order
+ * decides. But if both requests need the same agents, a request that has claimed resources comes first.
  */
 export function startsBefore(a: Entry, b: Entry): boolean {
   const { claimGroup } = a.taskClass!;
@@ -53,7 +56,8 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
   const startMs = withMargin(claim);
   const start = {
     startMs,
-    // If the promised time has passed, a task on the claimed agents is overdue, so the start is only an estimate.
+    // A promised start time in the past means that a task on the claimed agents should have ended by now. The start
+    // time is then only an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
     tasks: entry.shape.gangSize,
     rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
@@ -98,7 +102,10 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
   return starts.sort((a, b) => a.startMs - b.startMs)[0] ?? null;
 }
 
-/** Returns a test of whether an agent has free resources that a client cannot get because they are claimed. */
+/**
+ * Returns a predicate: does the agent have free resources that the client cannot use, because waiting requests have
+ * claimed them?
+ */
 export function heldForPlans({ scheduler }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
   return (client, { index }) => {
     const hasClaims = (scheduler.cache?.rowOf.get(index)?.parts.length ?? 0) > 0;

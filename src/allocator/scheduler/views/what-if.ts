@@ -1,6 +1,6 @@
 /**
- * Explains the planned start of a request, and tries what would make it earlier: more agents, a shorter duration, a
- * higher priority. Each what-if needs a separate estimate, so the caller can pause between them.
+ * Explains a request's planned start, and tests whether the request would start earlier with more agents, a shorter
+ * duration or a higher priority. Each test needs its own simulation, and the caller can pause between tests.
  */
 import type { Resources } from '../../../resources/resources.js';
 import { requestsOf } from '../../demand/demand.js';
@@ -17,13 +17,13 @@ import { bookInOrder, Forecast, isOutOfReach } from './estimates.js';
 import { entryOf, startOf, startsBefore } from './view.js';
 
 export interface PlanExplanation {
-  /** The position of the request in the demand. */
+  /** The index of the request in its client's list of requests. */
   readonly index: number;
   /** The planned start; null if no start time can be predicted. */
   readonly start: ExplainedStart | null;
-  /** The number of requests of the same user and tier that come first. */
+  /** How many requests of the same user and priority tier are ahead of this request. */
   readonly behind: number;
-  /** The earlier start that `count` more agents of the size `total` would allow; null if none was found. */
+  /** The start time with `count` more agents, each of size `total`; null if adding agents gave no earlier start. */
   readonly withAgents: { readonly count: number; readonly total: Resources; readonly startMs: number } | null;
   /** The earlier start that a shorter duration would allow; null if none was found. */
   readonly withDuration: { readonly durationMs: number; readonly startMs: number } | null;
@@ -37,7 +37,9 @@ export interface ExplainedStart {
   readonly isPromised: boolean;
   readonly tasks: number;
   readonly agentIds: readonly string[];
-  /** The frameworks whose tasks must first end on these agents, latest end first. */
+  /**
+   * The frameworks whose tasks on these agents must end before the request can start. Sorted by end time, latest first.
+   */
   readonly waitsFor: readonly { readonly frameworkId: string; readonly endMs: number; readonly isEstimate: boolean }[];
   /** Whether other requests are planned to start on these agents first. */
   readonly isAfterOthers: boolean;
@@ -98,8 +100,8 @@ export function* explainPlan(
   const model = isOutOfReach(cache, subject) ? undefined : modelFor(cache, subject.taskClass!);
 
   /**
-   * Tries hypothetical values, such as shorter durations, and returns the first value with which the request would
-   * start earlier. The generator yields before each try, and the request may have started by the time it resumes.
+   * Tries hypothetical values, such as shorter durations, and returns the first value that makes the request start
+   * earlier. Yields before each try. The request may start during that pause, so each try looks it up again.
    */
   function* search<T>(
     values: readonly T[],
@@ -131,8 +133,8 @@ export function* explainPlan(
 }
 
 /**
- * The shorter durations with which a task could start now, because it would end before a claim or a maintenance window
- * begins. Returns the longest few.
+ * Finds shorter durations that would let a task start now, and returns the longest few. The task must end before a
+ * maintenance window begins, or before the resources are needed by a request that has claimed them.
  */
 function gapsFor(cache: SchedulerCache, taskClass: TaskClass, nowMs: number): number[] {
   const gaps = new Set<number>();
@@ -176,7 +178,8 @@ function startWithDuration(durationMs: number, { state: { clockMs }, cache, entr
 }
 
 /**
- * When the request would start if it had the highest priority in its role. Only claims of other roles would precede it.
+ * When the request would start if it had the highest priority in its role. The only requests ahead of it would then be
+ * those in other roles that have already claimed resources.
  */
 function startAsFirst(_priority: number, { state, cache, entry, taskClass }: Trial): number {
   const forecast = new Forecast(cache, state.clockMs);

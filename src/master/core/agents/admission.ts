@@ -59,9 +59,9 @@ export function totalRefusal({ batches }: MasterState, id: AgentId, total: Resou
 }
 
 /**
- * Creates the record of an agent, or returns null if the agent cannot be admitted. If its resources no longer cover its
- * stored reservations and volumes, the agent is shut down. If the allocator cannot manage it, only its connection is
- * closed: its tasks keep running, and it retries.
+ * Creates the record of an agent, or returns null if the agent cannot be admitted. The master shuts down an agent whose
+ * resources no longer cover its stored reservations and volumes. If the allocator rejects the agent, the master only
+ * closes the connection, so the agent keeps its tasks running and retries.
  */
 export function createAgent(
   state: MasterState,

@@ -1,6 +1,6 @@
 /**
- * Claimants: machines that try to register with an agent id that may belong to another machine, as after a disk was
- * cloned. The master remembers a claimant for as long as it keeps retrying.
+ * A claimant is a machine that tries to register with an agent id that might belong to another machine, for example
+ * after a disk was cloned. The master remembers the claimant until the claimant stops retrying.
  */
 import type { LinkId } from '../../../base/core.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';

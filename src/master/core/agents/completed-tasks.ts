@@ -1,8 +1,8 @@
 /**
- * After a failover, the new leader collects the completed tasks from its agents, for task lists and the history. Mesos'
- * agents send all of them when they reregister. To keep the failover fast, this master waits for a pause in the
- * reregistrations, asks a few agents at a time, and divides `maxReportedTasks` among the agents. Only the reports that
- * the job controller needs before it launches anything are requested at once.
+ * After a failover, the new leader collects the completed tasks from its agents, for task lists and the history. In
+ * Mesos, agents send all their completed tasks when they reregister. To keep the failover fast, this master waits for a
+ * pause in the reregistrations, asks a few agents at a time, and divides `maxReportedTasks` among the agents. Some
+ * agents are asked immediately, because the job controller needs their reports before it can launch tasks.
  */
 import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
@@ -26,12 +26,12 @@ const PAUSE_MS = 1000;
 
 /** The time between two batches of requests for completed tasks. */
 const STEP_MS = 50;
-/** The maximum number of completed tasks that one batch requests from all its agents together. */
+/** Agents are asked for their completed tasks in batches. This is the maximum total number of tasks per batch. */
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
 /**
- * This many agents are asked for their completed tasks as soon as they reregister. A few reports are usually enough to
- * detect that the registry was restored from an old backup: they then name jobs that the registry does not know.
+ * This many agents are asked for their completed tasks as soon as they reregister. If the registry was restored from an
+ * old backup, their reports will usually reveal that by naming jobs that the registry does not know.
  */
 const FIRST_AGENTS = 20;
 
@@ -41,9 +41,9 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
 }
 
 /**
- * Whether to ask a reregistered agent for its completed tasks at once. The job controller needs some reports early, to
- * detect that the registry was restored from an old backup. So the first few agents are asked at once. So is every
- * agent with volumes, since only that agent knows which task has last used them.
+ * Whether to ask a reregistered agent for its completed tasks immediately. The first few agents qualify, because the
+ * job controller uses their reports to detect a registry restored from an old backup. An agent with volumes also
+ * qualifies, because only that agent knows which task last used its volumes.
  */
 function isUrgent(state: MasterState, id: AgentId): boolean {
   const { agents, frameworks } = state;

@@ -17,8 +17,8 @@ export function awaitDevices(state: MasterState, agent: Agent): void {
   const isKnown = agent.devices !== undefined;
   agent.devices = undefined;
 
-  // Call the allocator only if needed. Registering agents are added to it in batches for speed, and any other call cuts
-  // the current batch short (allocator-batches.ts).
+  // Avoid calling the allocator if possible. For speed, new agents are added to the allocator in batches, and any other
+  // allocator call flushes the current batch early (allocator-batches.ts).
   const gpus = models.map((model) => ({ model, isFree: false }));
   if (isKnown || gpus.length > 1) state.allocator.queue.setGpus(agent.id, gpus);
 }

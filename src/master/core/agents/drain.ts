@@ -1,14 +1,15 @@
 /**
- * Deactivating, draining and marking agents gone. Each change is written to the registry before it takes effect.
+ * Deactivates agents, drains them, and marks them gone. Each change is written to the registry before it takes effect.
  *
- * A draining agent gets a DRAIN message, again after each reregistration, and kills its tasks within the grace period
- * of the operator. If the agent lacks the AGENT_DRAINING capability, the master kills the tasks. The agent is drained
- * when no task is left.
+ * The master sends a draining agent a DRAIN message, and repeats the message after each reregistration. The agent then
+ * kills its tasks within the grace period that the operator has set. If the agent lacks the AGENT_DRAINING capability,
+ * the master kills the tasks. The agent is drained when no task is left.
  *
- * Tasks with MOVES_LABEL, such as the instances of services, are spared until a deadline: their frameworks are notified
- * and replace them first. Meanwhile the master kills the other tasks itself, since DRAIN would kill all.
+ * Tasks with MOVES_LABEL, such as service instances, are spared until a deadline. Their frameworks are notified, so
+ * that they can start replacements first. Meanwhile the master kills the other tasks itself, since DRAIN would kill
+ * every task.
  *
- * A cancelled drain kills no further task. A kill that has been sent cannot be taken back.
+ * Cancelling a drain prevents further kills, but cannot undo kills that were already sent.
  */
 import { MOVES_LABEL } from '../../../protocol/messages/drain-label.js';
 import { machineOf } from '../../../protocol/messages/maintenance.js';
@@ -34,7 +35,7 @@ const GONE = 'Agent has been marked gone';
  * How long frameworks get to move their tasks off a draining agent, unless the operator sets a maximum grace period.
  */
 const MOVE_MS = 600_000;
-/** The interval at which drain notices are repeated. They are not acknowledged, and a framework may be disconnected. */
+/** How often drain notices are resent. Notices are not acknowledged, and a disconnected framework may miss them. */
 const NOTICE_MS = 2_000;
 
 /** Why an agent must shut down when it registers: it is marked gone, or its machine is down for maintenance. */
@@ -140,8 +141,8 @@ function killPolicyOf({ extras }: Task, maxGracePeriodMs: number | undefined): K
 }
 
 /**
- * Completes the drain of agents without tasks, and marks them gone if requested. Disconnected agents are skipped: the
- * master has removed tasks from them that may still run. They are checked when they reregister.
+ * Completes the drain of agents that have no tasks left, and marks them gone if requested. A disconnected agent is
+ * skipped until it reregisters, because it may still be running tasks that the master has removed from its records.
  */
 export function completeDrains(state: MasterState, effects: MasterEffect[]): void {
   const drainCandidates = [...state.drainCandidates];

@@ -27,9 +27,10 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 }
 
 /**
- * Whether a work directory descends from the directory that last registered this agent id. It does if its history of
- * identity tokens contains the master's token. The history is bounded, so a token that is older than all its entries
- * also matches. That happens when the registry was restored from a backup.
+ * Whether a work directory descends from the directory that last registered this agent id. Each work directory keeps a
+ * history of random identity tokens (`lineage`), which must contain the token that the master has stored. Old tokens
+ * drop out of the history, so a token that predates the whole history is accepted too. The master can have such an old
+ * token after its registry was restored from a backup.
  */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
@@ -64,8 +65,8 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
 }
 
 /**
- * Finds the id that an agent with volumes had before it lost its state, by a permanent shutdown or `--recover none`.
- * The id is only a guess, based on matching volume ids; `checkIdentity` decides whether the machine gets it.
+ * Guesses an agent's former id by matching its volume ids. An agent forgets its id after a permanent shutdown or
+ * `--recover none`, but keeps its volumes. `checkIdentity` decides whether the machine gets the id back.
  */
 export function formerIdOf(state: MasterState, link: LinkRecord, call: Registration): AgentId | undefined {
   const { lineage } = call;
@@ -91,7 +92,10 @@ function isDispensable(call: Registration): boolean {
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
 
-/** Whether the registering machine may use this agent id. If not, the machine becomes a claimant, and retries. */
+/**
+ * Whether the registering machine may use this agent id. If not, the master records the machine as a claimant (a
+ * contender for the id), and the machine retries.
+ */
 export function checkIdentity(
   state: MasterState,
   id: AgentId,
@@ -138,8 +142,8 @@ export function checkIdentity(
 }
 
 /**
- * Sets a timer that forgets the claimant unless it retries in time. Waiting for its connection to close is not enough,
- * since a machine that loses power never closes it.
+ * Sets a timer to forget a claimant (a machine contending for an agent id) that stops retrying. The master cannot just
+ * wait for a disconnect, since a machine that loses power never closes its connection.
  */
 function awaitRetry(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
   effects.push({ type: 'SetTimer', timer: `claim/${link}`, atMs: state.nowMs + returnTimeMs(state) });
@@ -150,8 +154,8 @@ export function dropClaimant(state: MasterState, link: LinkId, effects: MasterEf
 }
 
 /**
- * Handles an agent's pong. If the ping was sent after a claimant asked for the agent's id, the pong proves that the
- * agent is still alive, so the claimant is refused.
+ * Handles an agent's pong. Another machine (a claimant) may have asked for this agent's id. If the ping was sent after
+ * that request, the pong proves that the agent is still alive, so the claimant is refused.
  */
 export function refuseClaimantsOnPong({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
   if (claimants.size === 0) return;
@@ -186,9 +190,9 @@ function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: Ma
 }
 
 /**
- * Call this if a machine asks for an agent id that is marked gone or belongs to another principal. A machine with a new
- * hostname and without volumes or running tasks is treated as a clone, and must register as a new agent. Returns
- * whether that happened.
+ * Tells a machine to register as a new agent if it looks like a clone: it has a new hostname, no volumes and no running
+ * tasks. Returns true in that case. Call this when the requested agent id is marked gone or belongs to another
+ * principal.
  */
 export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {
   const isNewMachine = call.type === 'REREGISTER_AGENT' && call.isRenamed === true && isDispensable(call);

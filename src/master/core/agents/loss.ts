@@ -25,8 +25,8 @@ import { forgetAgent, lastInfoOf, volumesOn } from './record.js';
 import { openOffersOf } from '../offers/offer-table.js';
 
 /**
- * Starts to mark an agent unreachable; takes effect when the registry is updated. False if the agent is unknown or
- * another transition is in progress.
+ * Starts marking an agent unreachable. The change takes effect once the registry has stored it. Returns false if the
+ * agent is unknown, or if another change to its state is in progress.
  */
 export function markUnreachable(state: MasterState, id: AgentId, message: string, effects: MasterEffect[]): boolean {
   if (!state.agents.has(id) && !state.recoveredAgents.has(id)) return false;
@@ -45,7 +45,7 @@ function noteUnreachable(state: MasterState, id: AgentId, sinceMs: number, effec
   scheduleRegistryGc(state, effects);
 }
 
-/** The registry has marked an agent unreachable: updates its tasks. */
+/** Updates an agent's tasks once the registry has marked the agent unreachable. */
 export function unreachableStored(
   state: MasterState,
   id: AgentId,
@@ -96,7 +96,7 @@ export function removeAgent(
   info(effects, 'removing agent', { agent: id, reason: cause });
 }
 
-/** The registry has removed an agent: its tasks are lost. */
+/** Reports an agent's tasks as lost once the registry has stored the agent's removal. */
 export function removalStored(
   state: MasterState,
   { agentId: id, cause, reason, keptSinceMs }: Extract<Continuation, { type: 'remove' }>,
@@ -129,9 +129,9 @@ export interface Loss {
 /**
  * Removes a task because its agent is lost, and sends the framework a status with the state given in `lost`.
  *
- * A task that has already ended is reported with its real terminal state instead. There is one exception: the agent is
- * only unreachable, and the framework has not been sent that state yet. Then `lost` is reported for now, since the
- * agent may return and deliver the task's statuses in order.
+ * If the task has already ended, the status normally has the real terminal state instead. However, an unreachable agent
+ * may return and deliver its pending statuses in order. So for an unreachable agent, the terminal state is used only if
+ * it has already been sent to the framework.
  */
 export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;
@@ -190,7 +190,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   agentLost(state, agent.id, effects);
 }
 
-/** Reports a lost agent with FAILURE. As in Mesos, every connected framework gets it, even without tasks there. */
+/** Reports a lost agent. As in Mesos, every connected framework gets FAILURE, even if it had no tasks on the agent. */
 export function agentLost(state: MasterState, agentId: AgentId, effects: MasterEffect[]): void {
   for (const framework of state.frameworks.values()) toFramework(framework, { type: 'FAILURE', agentId }, effects);
 }

@@ -1,7 +1,7 @@
 /**
- * Detects an outage: most agents have fallen silent together. The fault is then more likely with the master or its
- * network than with each of them. Agents are still marked unreachable, as frameworks expect. But their service
- * instances stay in service discovery for a time, and the leader steps down in favour of a standby.
+ * Detects an outage, in which most agents fall silent at once. The likely cause is then the master or its network, not
+ * the agents. The master still marks the agents unreachable, as frameworks expect. But service discovery keeps listing
+ * the agents' service instances for a while, and the leader steps down in favour of a standby.
  * docs/internals/agent-identity.md has the rules.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -9,8 +9,8 @@ import type { MasterState } from '../state.js';
 import { totalPingTimeoutMs, isOutOfContact } from './pings.js';
 
 /**
- * During an outage, service instances are replaced gradually. Each ping interval allows replacements for this fraction
- * of the silent agents, rounded up.
+ * During an outage, the service instances on silent agents are replaced gradually. In each ping interval, this fraction
+ * of the silent agents (rounded up) may have their instances replaced.
  */
 const RELEASED_SHARE = 0.1;
 
@@ -48,9 +48,7 @@ export class OutageWatch {
   version = 0;
   /** Whether most agents have been silent for the whole ping timeout. */
   isOverdue = false;
-  /**
-   * When the master gave up on each agent of the outage: it became unreachable, or failed to return after a failover.
-   */
+  /** For each agent in the outage: when the agent became unreachable, or failed to return after a failover. */
   private readonly lostMs = new Map<AgentId, number>();
   /** When a long-unreachable agent (see `expired`) last reconnected, which suggests that the network is healing. */
   private healedMs = -Infinity;
@@ -142,9 +140,9 @@ export class OutageWatch {
   }
 
   /**
-   * Marks the agents that have been unreachable for too long, so that service discovery stops listing their instances.
-   * The marks are lifted while agents reconnect after a long partition. Otherwise the first agent to return would be
-   * the only one listed, and get all traffic.
+   * Marks agents as expired if they have been unreachable for too long, so that service discovery stops listing their
+   * instances. Expiry is suspended while agents are reconnecting after a long partition. Otherwise only the first agent
+   * to return would be listed, and its instances would get all the traffic.
    */
   private expire(nowMs: number): void {
     const { agents, unreachableAgents, settings } = this.master;

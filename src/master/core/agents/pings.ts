@@ -14,7 +14,7 @@ export function isPingTimer(timer: string): boolean {
   return timer.startsWith('ping/');
 }
 
-/** An agent that is silent for this time is unreachable. */
+/** How long an agent may leave pings unanswered before it counts as unreachable. */
 export function totalPingTimeoutMs({ settings }: MasterState): number {
   return settings.agentPingTimeoutMs * settings.maxAgentPingTimeouts;
 }

@@ -2,13 +2,13 @@
  * Binds each agent id to the principal that registered it, so that one machine's credentials cannot be used to
  * impersonate another agent. The bindings are stored in the registry.
  *
- * Old masters cannot read a registry that has bindings. Masters are upgraded before agents, so an upgraded agent shows
- * that no old master is left. A binding is therefore stored only for upgraded agents.
+ * Old masters cannot read a registry that has bindings, so bindings are stored only for upgraded agents. This is safe
+ * because masters are upgraded first: by the time an agent is upgraded, no old master is left.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { LinkRecord, MasterState } from '../state.js';
 
-/** Why the agent of a connection may not use the id of a known agent; null if it may. */
+/** Why the connection's principal may not use this agent id; null if it may. */
 export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: LinkRecord, id: AgentId): string | null {
   const owner = agentPrincipals.get(id);
   if (owner === undefined || owner === link.principal || !settings.bindAgentIds) return null;
@@ -17,7 +17,7 @@ export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: L
   return `--bind-agent-ids: agent ${id} belongs to ${JSON.stringify(owner)}, and this client ${found}`;
 }
 
-/** Binds an agent id to the connection's principal. Returns the field to store in the registry, if it has changed. */
+/** Binds an agent id to the connection's principal. If the binding is new, returns the principal for the registry. */
 export function bindPrincipal(
   { agentPrincipals }: MasterState,
   { principal, isOlder }: LinkRecord,

@@ -1,6 +1,6 @@
 /**
- * What the master remembers of an agent whether it is registered or not: its identity token, volumes and principal, and
- * the settings of operators. These are kept until the agent is marked gone, or nothing refers to the agent.
+ * The data that the master keeps about an agent even while the agent is not registered: identity token, volumes,
+ * principal and operator settings. The data is dropped when the agent is marked gone, or is no longer referenced.
  */
 import type { Lineage } from '../../../protocol/messages/agent.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
@@ -43,7 +43,8 @@ function tokenOf({ serial, tokens, minutes = 0 }: Lineage): AgentIdentity['token
 
 /**
  * Records an agent's volumes and, if `lineage` is given, its newest identity token. The master does not wait for the
- * write to the registry. Losing that write is harmless, because the agent also keeps its older tokens.
+ * registry write. If the write is lost, the registry keeps an older token. That is harmless, because the agent presents
+ * its older tokens too.
  */
 export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
   const before = state.identities.get(agent.id);

@@ -108,7 +108,7 @@ function giveIdBack(
   readmit(state, link, { ...call, type: 'REREGISTER_AGENT', agentInfo, lacksId: true }, effects);
 }
 
-/** The registry has admitted an agent; `ok` is false if the agent id already exists. */
+/** Completes a registration after the registry write. `ok` is false if the registry already had this agent id. */
 export function admissionStored(
   state: MasterState,
   agentInfo: AgentInfo,

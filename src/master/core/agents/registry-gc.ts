@@ -43,7 +43,7 @@ export function runRegistryGc(state: MasterState, effects: MasterEffect[]): void
   storeInRegistry(state, { type: 'PRUNE_AGENTS', unreachable, gone }, continuation, effects);
 }
 
-/** The registry has removed the agents: drops their unreachable tasks. */
+/** Drops the unreachable tasks of agents that the registry has just pruned. */
 export function pruned(
   state: MasterState,
   expired: Extract<Continuation, { type: 'pruned' }>,

@@ -99,8 +99,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // For a job's task, take the launch time from the task id, where a master has encoded it. Users' programs compare
-  // this time with the job's creation time, so it must come from a master's clock too, not from the agent's.
+  // The id of a job's task encodes the launch time by a master's clock. Prefer that to the agent's clock, because
+  // users' programs compare the launch time with the job's creation time, which also comes from a master.
   if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
@@ -111,8 +111,9 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 }
 
 /**
- * Sends a framework the status of a task that has reappeared with its agent. Ended tasks of jobs are skipped. The job
- * controller keeps only the first terminal status, which should be the agent's, since that says why the task ended.
+ * Sends a framework the status of a task whose agent has returned. Sends nothing if the task belongs to a job and has
+ * ended. The job controller keeps only the first terminal status that it receives, and only the agent's own status says
+ * why the task ended.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
@@ -127,9 +128,9 @@ export function sendReregisteredStatus(state: MasterState, task: Task, message: 
 }
 
 /**
- * Moves unreachable tasks back to an agent that has returned without reporting them, so that the master can ask the
- * agent to reconcile them. Only the agent knows what became of them, and it may still have a status update to deliver.
- * (In Mesos the framework has to reconcile.) Tasks that were already reported as TASK_LOST are not restored.
+ * Restores the unreachable tasks that a returning agent did not report, so that the master can ask the agent about
+ * them. Only the agent knows what became of these tasks, and it may still have status updates to deliver. (Mesos leaves
+ * this reconciliation to the framework.) Tasks already reported as TASK_LOST are not restored.
  */
 export function restoreUnreachableTasks(state: MasterState, agent: Agent): void {
   for (const task of takeUnreachableTasks(state, agent.id)) {
@@ -165,7 +166,7 @@ export function missingTasks(state: MasterState, agent: Agent, call: Call, effec
   return [...missing].map(([frameworkId, tasks]) => ({ frameworkId, tasks }));
 }
 
-/** Sends the known terminal state of an unreported task and removes the task. */
+/** Removes an ended task that its agent no longer reports, and sends the task's terminal state to the framework. */
 function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[]): void {
   const status = repeatedStatus(state, task, task.state, 'Reconciliation: task has ended');
   toFramework(task.framework, { type: 'UPDATE', status }, effects);

@@ -104,7 +104,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   if (checkIdentity(state, id, link, call, effects)) readmit(state, link, call, effects);
 }
 
-/** Readmits an agent whose right to its id has been checked. REQUIRES: no change of the agent is being stored. */
+/** Readmits an agent that has passed the identity check. REQUIRES: no change to the agent's state is being stored. */
 export function readmit(state: MasterState, link: LinkRecord, call: Call, effects: MasterEffect[]): void {
   const { agentInfo } = call;
   const id = agentInfo.id!;

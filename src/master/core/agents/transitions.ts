@@ -1,6 +1,7 @@
 /**
- * Serializes the state changes of an agent. Each is written to the registry before it takes effect, and only one can be
- * in progress at a time. The exception is a reregistration: removing the agent or marking it gone cancels it.
+ * Serializes the state changes of an agent. Each change is written to the registry before it takes effect, and blocks
+ * other changes until then. The exception is a pending reregistration, which is cancelled if the agent is removed or
+ * marked gone.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';

@@ -44,8 +44,8 @@ export function updateAgent(
 }
 
 /**
- * The non-revocable resources in an agent's update. If the update omits the dynamic reservations and volumes that the
- * master knows, they are applied to the result.
+ * The non-revocable resources in an agent's update. The result includes the agent's known dynamic reservations and
+ * volumes, even if the update omits them.
  */
 function withCheckpointed(agent: Agent, call: MessageOf<'UPDATE_AGENT'>): Agent['total'] {
   const given = resourcesFromMessages(call.totalResources).nonRevocable();

@@ -13,14 +13,14 @@ import { type Events, unusedPart } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
 
 /**
- * A client that has yet to answer its offers counts as falling behind once other clients take this fraction of the cpus
- * that were unused when those offers were sent.
+ * The threshold at which a client with unanswered offers counts as falling behind. Other clients must take this
+ * fraction of the cpus that were free when those offers were sent.
  */
 const OVERTAKEN_PART = 1 / 8;
 
 /**
- * Call this before a cycle. Finds the clients that have yet to answer their offers and would fall behind quicker
- * clients, allows them further offers, and returns them.
+ * Allows extra offers for slow clients, and returns those clients. A client qualifies if it has unanswered offers and
+ * would otherwise fall behind quicker clients. Call this before an allocation cycle.
  */
 export function protectAwaited(state: MasterState, events: Events): Recipient[] {
   const { flow, agents, allocator, nowMs } = state;
@@ -32,7 +32,8 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
   const freeAgents = Math.floor(freePart * agents.size);
   if (freeAgents === 0) return [];
 
-  // For each client that is ready for offers and seems to have work: the fraction of all agents that it may get now.
+  // Estimate the fraction of all agents that each client could take now. Count only clients that are ready for offers
+  // and seem to have work.
   const taken = new Map<Client, number>();
   for (const other of flow.opened) {
     if (wantsMore(other, nowMs)) taken.set(other.client, Math.min(1, events.of(other).allowed / agents.size));
@@ -66,9 +67,9 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
 }
 
 /**
- * Makes the extra offers that keep slow clients (`overtaken`) from falling behind quicker ones. It offers only agents
- * with both cpus and memory free, and then lowers the slow clients' offer limits again. Otherwise the rest of the cycle
- * would send them useless leftovers, such as memory that quicker clients have declined.
+ * Makes extra offers to slow clients (`overtaken`), so that they do not fall behind quicker clients. Offers only agents
+ * that have both cpus and memory free. Afterwards, lowers the slow clients' offer limits again, so that the rest of the
+ * allocation cycle does not send them useless leftovers, such as memory that quicker clients have declined.
  */
 export function offerToProtected(
   state: MasterState,
@@ -78,8 +79,8 @@ export function offerToProtected(
 ): void {
   const { allocator, agents, frameworks, flow, nowMs } = state;
 
-  // First offer the agents that fit a quicker client's tasks, such as agents with free GPUs. Only these agents could be
-  // taken before the slow clients answer.
+  // Start with the agents that could run a quicker client's tasks, such as agents with free GPUs. These are the only
+  // agents that the slow clients risk losing to the quicker client.
   const quicker = [...flow.opened].find((other) => wantsMore(other, nowMs) && other.history.smallestTask !== null);
   if (quicker !== undefined) {
     const framework = frameworks.get(quicker.frameworkId)!;

@@ -1,7 +1,7 @@
 /**
- * The budget for offers that no framework has asked for. Each client has a token bucket, and an offer costs one token.
- * The budget fills all buckets that are not full at the same rate. As in fair queueing, one shared counter tracks the
- * tokens given to each bucket, so buckets are refilled lazily.
+ * Rate-limits unsolicited offers. Each client (a framework in one role) has a token bucket, and an offer costs one
+ * token. The budget is the total refill rate, which is split evenly among the buckets that are not full. Buckets are
+ * refilled lazily: as in fair queueing, one shared counter tracks the tokens earned per bucket.
  */
 
 /**
@@ -13,7 +13,7 @@ const BASE_RATE = 1000;
 export interface Bucket {
   /** How many offers the client can pay for. Negative if the client has received offers on credit (an overdraft). */
   tokens: number;
-  /** The value of `Budget.counter` when `tokens` was last updated. The bucket has earned the difference since. */
+  /** The value of `Budget.counter` when `tokens` was last updated. Any increase since then is owed to this bucket. */
   refilledAt: number;
 }
 
@@ -38,8 +38,8 @@ export class Budget {
    */
   depth = Infinity;
   /**
-   * `base` divided by the number of clients, in offers per second. A REVIVE gives a client extra tokens at this rate,
-   * for the time since its previous REVIVE.
+   * `base` divided by the number of clients, in offers per second. On a REVIVE, a client gets this many extra tokens
+   * for each second since its previous REVIVE.
    */
   basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();
@@ -91,9 +91,7 @@ export class Budget {
     else this.filling.delete(bucket);
   }
 
-  /**
-   * How long a bucket that holds `tokens` needs to refill until it can pay for an OFFERS event, at the current rate.
-   */
+  /** How long a bucket takes to refill from `tokens` to the minimum for an OFFERS event, at the current rate. */
   waitMs(tokens: number): number {
     return (this.leastEvent - tokens) / this.ratePerMs();
   }
