@@ -2,8 +2,8 @@
  * The data model of the scheduler. docs/internals/scheduler.md has an example; glossary.md defines the terms.
  *
  * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. An **agent row** (`Row`) is
- * the cached view of one agent. A **pool vector** has one amount for each pool and kind of an agent, at the index `pool
- * * number of kinds + kind`.
+ * the cached view of one agent. An agent's resources are split into **pools** by reservation. A **pool vector** holds
+ * one amount for each pool and kind, at the index `pool * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
@@ -82,8 +82,8 @@ export interface QuotaUse {
 /** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive` (cluster/needs.ts). */
 export interface Layout {
   /**
-   * For each resource in `Shape.kinds`: whether the request takes all that an agent has of it, except what services
-   * use. If true for cpus, it takes 14 cpus of a 16-cpu agent on which services use 2.
+   * For each resource in `Shape.kinds`: whether the request takes the agent's entire amount, apart from the amount used
+   * by services. For example, if services use 2 of an agent's 16 cpus, the request takes the other 14.
    */
   readonly isWhole: readonly boolean[];
   /**
@@ -110,9 +110,9 @@ export interface Shape {
   /** How much one task needs of each resource in `kinds`. */
   readonly amounts: readonly number[];
   /**
-   * For each resource in `kinds`: the least that the request takes on any agent that it uses. This is the size of one
-   * task, unless the per-agent requirements (`layout`) ask for more. If `layout` is set, this array and `amounts` may
-   * contain zeros.
+   * The minimum amount of each resource in `kinds` that the request takes per agent. This is the size of one task,
+   * unless the per-agent requirements (`layout`) ask for more. If `layout` is set, this array and `amounts` may contain
+   * zeros.
    */
   readonly least: readonly number[];
   readonly layout: Layout | null;
@@ -153,8 +153,8 @@ export interface TaskClass extends Shape {
   /** The ids of the agents that the tasks use only as a last resort. */
   avoided: ReadonlySet<string>;
   /**
-   * Whether these are batch tasks that stay away from agents on which tasks have failed. They do so only while some
-   * other agent could run them, so `avoided` must be recomputed whenever agents change.
+   * True for batch tasks that try to avoid agents with task failures. An agent is avoided only while the tasks could
+   * run elsewhere, so `avoided` must be recomputed whenever agents change.
    */
   mayAvoid: boolean;
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
@@ -178,13 +178,18 @@ export interface ClaimGroup {
   claim: Claim | null;
 }
 
-/** The task classes of one user and tier, sorted by their first requests. */
+/**
+ * One user's waiting requests in one priority tier, grouped into task classes. The classes are sorted by their first
+ * request.
+ */
 export interface UserQueue {
   readonly key: string;
   readonly client: Client;
   /** The user who submitted the jobs; null for the stated demand of a framework. */
   readonly user: string | null;
-  /** A key for the pair of client and user. A user has one queue for each tier, and all these queues share this key. */
+  /**
+   * Identifies the client and user. A user has one queue for each priority tier, and all these queues share this key.
+   */
   readonly owner: string;
   readonly tier: number;
   /** Never empty: a queue is removed with its last task class. */
@@ -220,10 +225,10 @@ export interface Entry {
 /**
  * Resources that are kept free for a request, like a backfill reservation in Slurm. There are three kinds:
  *
- * - `start`: for the request's next task or gang. It has no `parts` while older claims hold all suitable agents.
+ * - `start`: for the request's next task or gang. `parts` is empty while older claims hold all suitable agents.
  * - `place`: for an instance of a service that has ended and will restart.
- * - `successor`: for the task that may start because another has ended, until the job controller has requested it.
- *   Until then, not even the claim's own request may use the resources.
+ * - `successor`: for the next task of a job with limited parallelism, after an earlier task has ended. The claim lasts
+ *   until the job controller requests that next task. Meanwhile, not even the job itself may use the resources.
  */
 export interface Claim {
   readonly kind: 'start' | 'place' | 'successor';
@@ -275,9 +280,12 @@ export interface Estimate {
  * claims can be rebuilt from the allocator's state.
  */
 export interface SchedulerCache {
-  /** The resource name of each kind. */
+  /** The resource names, such as `cpus`. An index into this array is called a kind. */
   readonly names: readonly string[];
-  /** For each kind: whether only some tasks need it, as with GPUs and ports. False for cpus and memory. */
+  /**
+   * Whether each resource is special, meaning that only some tasks need it. GPUs and ports are special; cpus and memory
+   * are not.
+   */
   readonly isSpecial: readonly boolean[];
   /** All agent rows, in the order in which agents are tried. */
   rows: readonly Row[];
@@ -291,7 +299,7 @@ export interface SchedulerCache {
   /** The quotas by the name of their top-level role. */
   readonly quotas: Map<string, QuotaUse>;
   readonly entries: Map<number, Entry>;
-  /** The entries that come from the stated demand of frameworks, as opposed to queued jobs. */
+  /** The cached requests that frameworks have made directly (their stated demand). Queued jobs are not included. */
   readonly stated: Map<Client, readonly Entry[]>;
   readonly classes: Map<string, TaskClass>;
   readonly claimGroups: Map<string, ClaimGroup>;
@@ -301,7 +309,7 @@ export interface SchedulerCache {
    * The claims for waiting requests, in the order in which they choose agents. Claims for restarts are not listed here.
    */
   readonly claims: Set<Claim>;
-  /** The claims that must choose their agents, again or for the first time, before the next scan. */
+  /** The claims for which agents must be chosen, or chosen again, before the next scan. */
   readonly unassigned: Set<Claim>;
   /**
    * The agents on which resources have become free since the last scan. A request that did not fit in that scan is
@@ -310,9 +318,12 @@ export interface SchedulerCache {
   opened: Set<Row>;
   /** The agents whose free resources must be divided among their claims again. Empty after `updateCache`. */
   readonly staleKept: Set<Row>;
-  /** The agents for which pass/withheld.ts must recompute which claimed resources to keep out of ordinary offers. */
+  /**
+   * The agents whose claimed amounts may have changed. The amounts withheld from offers must be recomputed for these
+   * agents (pass/withheld.ts).
+   */
   readonly staleWithheld: Set<Row>;
   scan: number;
-  /** The latest estimated starts, by the serial number of their request (views/estimates.ts). */
+  /** The most recent start time estimates, keyed by the request's serial number (views/estimates.ts). */
   estimates: { readonly atMs: number; readonly scan: number; readonly starts: ReadonlyMap<number, Estimate> } | null;
 }

@@ -14,8 +14,8 @@ interface Policy {
    */
   readonly doublingMs: number;
   /**
-   * A request with a duration gets a claim only after it has waited this long. Until then, other requests of the same
-   * tier may overtake it.
+   * How long a request with a duration must wait before resources are claimed (kept free) for it. Until then, other
+   * requests in the same priority tier may start first.
    */
   readonly claimAfterMs: number;
 }
@@ -43,19 +43,19 @@ export function isOldEnough(order: PlanOrder, { sinceMs, shape }: Entry, nowMs: 
   return shape.durationMs === Infinity || POLICIES[order].claimAfterMs <= Math.max(0, nowMs - sinceMs);
 }
 
-/** Whether a request has waited so long that it gets its claim ahead of the requests of other users. */
+/** Whether a request has waited so long that it may claim resources ahead of other users' requests. */
 export function isOverdue(order: PlanOrder, entry: Entry, nowMs: number): boolean {
   return nowMs - entry.sinceMs >= OVERDUE_MS && isOldEnough(order, entry, nowMs);
 }
 
-/** The order of the requests of one user and tier. It does not depend on the time, so lists stay sorted. */
+/** Orders one user's requests within a tier. The result does not depend on the current time, so lists stay sorted. */
 export function isBefore(a: Entry, b: Entry): boolean {
   return (a.nice - b.nice || a.sinceMs + a.delayMs - (b.sinceMs + b.delayMs) || a.serial - b.serial) < 0;
 }
 
 /** The sort key of a role, tier or user among its siblings. */
 export interface Standing {
-  /** For a role or user, its share. For a tier, minus the tier's number, so that the highest tier sorts first. */
+  /** The share of a role or user. A priority tier uses its negated number instead, so the highest tier sorts first. */
   readonly share: number;
   /**
    * Breaks ties between equal shares. It is the later of two times: when the next request began to wait, and when its

@@ -53,7 +53,9 @@ export class QueueCalls {
     return demandIn(this.state, this.clientOf(name)!, id);
   }
 
-  /** The number of tasks for which a client waits, with or without a queue; null if it states no demand. */
+  /**
+   * How many tasks a client wants to start, whether or not it uses a job queue. Null if it has not stated its demand.
+   */
   wantedTasks(name: ClientName): number | null {
     const client = this.clientOf(name);
     return client === undefined ? null : wantedTasksOf(this.state, client);
@@ -71,7 +73,7 @@ export class QueueCalls {
     if (this.state.scheduler.queues.waiting.has(record)) triggerAll(this.state);
   }
 
-  /** Sets the agents that all requests of a client avoid, each with the reason. */
+  /** Sets the agents to avoid for all of a client's requests. `failing` maps each agent id to the reason. */
   setFailing(name: ClientName, failing: ReadonlyMap<string, string>): void {
     const queue = queueOf(this.state, this.clientOf(name)!);
     const isSame = failing.size === queue.failing.size && [...failing.keys()].every((id) => queue.failing.has(id));
@@ -143,7 +145,7 @@ export class QueueCalls {
     recoverPromises(this.state, promises, waitMs);
   }
 
-  /** Returns a function that gives the present position of a request in the queue; Infinity if it does not wait. */
+  /** Returns a function that looks up a request's current queue position, or Infinity if the request is not waiting. */
   positions(): (name: ClientName, id: string) => number {
     const positions = positionsOf(this.state);
     return (name, id) => {
@@ -152,7 +154,7 @@ export class QueueCalls {
     };
   }
 
-  /** What keeps a request from starting; null if it does not wait. */
+  /** Explains why a request cannot start yet. Returns null if the request is not waiting. */
   explain(name: ClientName, id: string): QueueExplanation | null {
     const record = this.find(name)?.byId.get(id);
     return record === undefined ? null : explainQueued(this.state, record);

@@ -1,7 +1,7 @@
 /**
- * Chooses the agents on which resources are claimed for a waiting request. Each agent has at most one such claim, and
- * older claims choose first. While an older claim cannot get enough agents, younger claims may not take any agent that
- * it could use. This prevents starvation.
+ * Chooses the agents on which resources are claimed (kept free) for a waiting request. Each agent has at most one such
+ * claim, and older claims choose first. If a claim cannot get enough agents, all its suitable agents are off limits to
+ * younger claims. This prevents starvation.
  */
 import type { AllocatorState } from '../../state.js';
 import { groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
@@ -20,8 +20,8 @@ import { LATE_MS, placementsOf, type Search, type TimeSlot, soonestSlots, visitS
 const SECOND_AGENT_MS = 15_000;
 
 /**
- * The maximum number of agents that optional searches may examine, which bounds their CPU time. Searches that improve
- * existing claims get this many in each pass. Searches for new promises get this many in each allocation interval.
+ * Bounds the CPU time of optional searches by limiting how many agents they examine. The limit applies per pass when
+ * improving existing claims, and per allocation interval when finding start times for new claims.
  */
 const ROWS_PER_PASS = 50_000;
 
@@ -85,9 +85,9 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
 }
 
 /**
- * Lists where a gang's tasks could run at its start time (`fromMs`), with the capacity that becomes free last listed
- * first. For a start at 12:00, an agent that is free from 11:55 is better than one that is free from 10:00, which other
- * requests can then have.
+ * Lists the time slots that open by the gang's start time (`fromMs`), latest first. Taking the latest slots leaves the
+ * earlier slots for other requests. For a 12:00 start, an agent that becomes free at 11:55 is a better choice than an
+ * agent that becomes free at 10:00.
  */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
   const group = groupOf(search.taskClass, last.row);
@@ -114,9 +114,10 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * The earliest time at which the role has enough quota for the claim's tasks, after setting aside the quota that other
- * claims need. Other claims cannot postpone a start that is already planned: if it is planned for 12:00, and the quota
- * suffices from 11:00 without them but from 13:00 with them, the result is 12:00.
+ * The earliest time at which the role has enough quota for both this claim and competing claims.
+ *
+ * Competing claims cannot postpone a start that is already planned. Suppose the start is planned for 12:00, and the
+ * quota covers this claim from 11:00 but all claims only from 13:00. The result is then 12:00.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -154,8 +155,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(cache, claim, sized, nowMs);
   const lacksQuota = quotaMs > 0;
 
-  // The tasks can start once both the agents and the quota are available. Both times are 0 if the request fits already.
-  // In that case use the current time (or the claim's start, if earlier), so that it starts in this pass.
+  // The tasks can start once both the agents and the quota are available. Both times are 0 if the request already fits.
+  // In that case use the current time (or the planned start, if earlier), so that the request starts in this pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
     const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
@@ -225,8 +226,8 @@ export function findPromise(state: AllocatorState, cache: SchedulerCache, taskCl
 }
 
 /**
- * Claims the agents that `findPromise` has chosen, for the start time that it has found. Returns the agents that
- * lower-priority claims have lost as a result.
+ * Creates a claim with the agents and start time from `findPromise`. Returns the agents that lower-priority claims have
+ * lost as a result.
  */
 export function beginPromise(
   state: AllocatorState,
@@ -289,9 +290,9 @@ function moveUp(state: AllocatorState, cache: SchedulerCache, claim: Claim): voi
 }
 
 /**
- * Lets claims choose their agents again. A claim whose agents no longer suffice chooses at once. All other claims look
- * for an earlier start at least once in each allocation interval. If the work limit does not allow that, the least
- * recently revised claims go first.
+ * Reconsiders the agents of each claim. If a claim's agents no longer suffice, new agents are chosen at once. Other
+ * claims are checked for an earlier start at least once per allocation interval. If those checks would exceed the work
+ * limit, the least recently revised claims go first.
  */
 export function reviseClaims(state: AllocatorState, cache: SchedulerCache): void {
   const periodMs = state.settings.allocationIntervalMs * Math.min(1, cache.claims.size / spareSearches(cache));

@@ -1,4 +1,4 @@
-/** The life cycle of claims, and the resources that each keeps free on its agents. choice.ts chooses the agents. */
+/** Creates and ends claims, and computes the resources that they keep free. choice.ts chooses their agents. */
 import { groupBy } from '../../../base/group-by.js';
 import type { AllocatorState } from '../../state.js';
 import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
@@ -35,8 +35,8 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
 }
 
 /**
- * The time by which claims are sorted, so that the longest wait comes first. Normally it is when the request began to
- * wait. If some of the request's tasks have already started, the wait counts only from the creation of the claim.
+ * The sort key for claims, which puts the longest wait first. The key is normally the time when the request began to
+ * wait. If some of the request's tasks have already started, the key is the claim's creation time.
  */
 function waitsSinceMs({ owner, sinceMs }: Claim): number {
   return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
@@ -64,7 +64,7 @@ export function endClaim(cache: SchedulerCache, claim: Claim): void {
   claim.owner.taskClass!.claimGroup.claim = null;
   reorder(claim.owner);
 
-  // Claims that are waiting for agents or quota may now get what this claim has released.
+  // This claim has released its agents and quota, so retry the claims that have no agents yet.
   for (const other of cache.claims) if (other.parts.length === 0) cache.unassigned.add(other);
 }
 
@@ -101,8 +101,8 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
 }
 
 /**
- * Replaces the agents of a claim, and returns the affected agents. The caller must then recompute how much is kept free
- * on each of them (`updateKept`).
+ * Replaces the agents of a claim, and returns the affected agents. The caller must then call `updateKept` for each
+ * returned agent, to recompute the claimed amounts.
  */
 function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
   // Reuse the claim's per-agent records (`parts`) where the number of tasks is unchanged, because recomputing them is
@@ -129,9 +129,9 @@ function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly 
 }
 
 /**
- * Keeps other jobs from taking the resources that a request's finished tasks have released. This takes two claims: one
- * for instances that will restart (`keptOn`), and one for the request's next tasks (`endedOn`). Removed and unsuitable
- * agents are skipped. `updateCache` computes the claimed amounts later.
+ * Keeps other jobs from taking the resources released by a request's finished tasks. One claim covers instances that
+ * will restart (`keptOn`), and a second claim covers the request's next tasks (`endedOn`). Skips agents that are gone
+ * or unsuitable. `updateCache` computes the claimed amounts later.
  */
 export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
@@ -177,8 +177,8 @@ export function updateKept(cache: SchedulerCache, row: Row): void {
 }
 
 /**
- * How much of an agent's remaining free resources (`left`) a claim must keep: what its tasks need, minus what running
- * tasks will release before the claim's start.
+ * Computes how much of an agent's remaining free resources (`left`) to set aside for a claim. Running tasks may release
+ * some resources before the claim's start time, so only the shortfall is set aside.
  */
 function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
   const { shape } = claim.owner;
@@ -186,8 +186,9 @@ function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: r
   const pools = poolsFor(cache, shape, row);
   const kept = left.map(() => 0);
 
-  // If the request waits for a special resource, such as a GPU, that is held by a task without a time limit, the wait
-  // may be very long. Then claim only the special resources, so that the agent's cpus and memory do not sit idle.
+  // The request may be waiting for a special resource, such as a GPU. If the task using that resource has no time
+  // limit, the wait may be very long. In that case claim only the special resources, so that the agent's cpus and
+  // memory do not sit idle.
   const isOnlySpecial =
     claim.kind === 'start' &&
     fromMs === Infinity &&

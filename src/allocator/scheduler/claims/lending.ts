@@ -1,10 +1,11 @@
 /**
- * Lending of claimed resources. A claim that waits for a task without a known end may wait for weeks, so meanwhile
- * short jobs may borrow its resources. Lending stops once the claim waits only for tasks with time limits. So borrowers
- * delay the claim by at most `LONGEST_LOAN_MS`.
+ * Lets short jobs borrow claimed resources. If a claim is waiting for a task with no known end time, the claimed
+ * resources could otherwise sit idle for weeks. Lending stops once all the tasks in the claim's way have time limits,
+ * so borrowers delay the claim by at most `LONGEST_LOAN_MS`.
  *
- * A request that may preempt could start as soon as its victims' notice expires. So its claim lends only to work that
- * the request could also preempt. The master reports which work that is (../../preemption/borrowers.ts).
+ * If the claim's owner may preempt tasks, it could start as soon as their notice period ends. To avoid delaying that
+ * start, the claim lends only to jobs that its owner could also preempt. The master identifies those jobs
+ * (../../preemption/borrowers.ts).
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import type { AllocatorState } from '../../state.js';

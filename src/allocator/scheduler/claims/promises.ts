@@ -1,7 +1,7 @@
 /**
- * Preserves the start times that were promised to waiting jobs across a failover. The master stores each time with its
- * agents, and the next leader claims those agents again. Agents reregister one by one, so each is added to the claim
- * when it returns, while the promised time is kept.
+ * Preserves promised start times across a failover. The master stores each waiting job's start time and agents, and the
+ * next leader claims those agents again. Agents rejoin the claim one by one as they reregister. Meanwhile the promised
+ * time does not change.
  */
 import type { AllocatorState } from '../../state.js';
 import type { SchedulerCache, Claim, Entry, Placement, Row } from '../model.js';
@@ -22,8 +22,8 @@ export function hasPromises({ scheduler }: AllocatorState): boolean {
 }
 
 /**
- * The promised starts to store for the next leader. They include the previous leader's promises that are still waiting
- * for their request to be resubmitted or their agents to reregister.
+ * Lists the promised start times to store for the next leader. The list includes promises inherited from the previous
+ * leader, if their request has yet to be resubmitted or their agents have yet to reregister.
  */
 export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStart[] {
   const recovered = [...scheduler.recovered].filter(({ agentsByMs }) => agentsByMs > clockMs);

@@ -186,8 +186,8 @@ function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSl
 }
 
 /**
- * Finds the earliest start for a gang whose layout limits its number of agents. Simply taking the earliest time slots
- * could span too few or too many agents.
+ * Finds the earliest start time for a gang with a minimum or maximum number of agents. The earliest time slots alone
+ * might be spread over too few or too many agents.
  */
 function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { taskClass, rows } = search;

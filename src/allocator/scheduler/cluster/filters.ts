@@ -18,7 +18,10 @@ import { needOn, tasksWith } from './needs.js';
 import { countsAgents, pack } from './packing.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** Whether the agent is active and meets the shape's constraints and capabilities. Ignores free resources. */
+/**
+ * Whether the agent is active, meets the request's constraints, and is compatible with the framework's capabilities.
+ * Ignores free resources.
+ */
 export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   if (!row.isOfferable || (row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
   if (sample.near !== undefined && attributeValue(row.agent, sample.near) === null) return false;
@@ -26,21 +29,21 @@ export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
 }
 
-/** Whether the agent's port ranges include the shape's fixed ports, free or not. */
+/** Whether the agent's port ranges include every port number that the tasks require, free or not. */
 export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
   return ports.length === 0 || ports.every((port) => hasPort(profile.total, port));
 }
 
 /**
- * Whether the class's fixed ports are free on the agent, and not kept for a restarting service. The scheduler does not
- * know when a port becomes free, so it never claims an agent to wait for one.
+ * Whether the tasks' fixed ports are free on the agent, and not kept for a restarting service. The scheduler cannot
+ * predict when a port will become free, so it never claims an agent on which a required port is busy.
  */
 export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Row): boolean {
   const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
-  // If resources are kept on this agent for this service's own restart, it may take its ports even if they are also
-  // kept for another service. Otherwise two restarting services that need the same port would block each other.
+  // A service that is restarting on this agent may take its ports even if another service has also claimed them.
+  // Otherwise two restarting services that need the same port would block each other.
   const hasPlace = parts.some(({ claim }) => claim.kind === 'place' && claim.owner === entries[0]);
   return ports.every((port) => hasPort(agent.available, port) && (hasPlace || !isKept(port)));
 }
@@ -78,8 +81,8 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
 }
 
 /**
- * Whether such a task is eligible to borrow the claim's idle resources. If the claim's owner is allowed to preempt,
- * only tasks that it could preempt are eligible, so that it can get the resources back.
+ * Whether a task is eligible to borrow the claim's idle resources. If the claim's owner may preempt, it must be able to
+ * take the resources back, so it lends only to tasks that it could preempt.
  */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
   return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
@@ -95,7 +98,7 @@ export function mayBorrow(claim: Claim, shape: Shape, nowMs: number, durationMs:
   return isShort && admits(claim, shape);
 }
 
-/** Whether the resources that this claim keeps free are currently off limits to the task class's first request. */
+/** Whether the claimed resources are currently off limits to the task class's first request. */
 export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: number): boolean {
   const head = entries[0]!;
   if (claim.owner === head) return claim.kind === 'successor';
@@ -104,8 +107,8 @@ export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: n
 }
 
 /**
- * How much of one resource the task class can use on the agent now: the free amount (`row.free[at]`), minus what claims
- * keep from this class.
+ * How much of one resource the tasks can use on the agent now: the free amount (`row.free[at]`), minus any amount that
+ * is off limits because of a claim.
  */
 export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: number): number {
   let amount = row.free[at]!;
@@ -148,8 +151,8 @@ export function tasksNow(
 }
 
 /**
- * The agent's free GPUs of the required model, minus the GPUs that claims keep from this class. REQUIRES: only some of
- * the agent's GPUs have that model (`usesSomeGpus`).
+ * How many GPUs of the required model the tasks can use now: the agent's free GPUs, minus any that are off limits
+ * because of a claim. REQUIRES: only some of the agent's GPUs have that model (`usesSomeGpus`).
  */
 function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs: number): number {
   const pools = poolsFor(cache, taskClass, row);
@@ -211,7 +214,7 @@ export function candidateGroups(shape: Shape, rows: Iterable<Row>, tasksOn: (row
   return [...groups.values()];
 }
 
-/** Whether these agents can hold one task of the shape, or its whole gang. */
+/** Whether these agents have capacity for one task of the request, or for all its tasks if it is a gang. */
 export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
   if (countsAgents(shape))
     return candidateGroups(shape, rows, tasksOn).some((candidates) => pack(shape, candidates) !== null);
@@ -240,8 +243,8 @@ export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolea
 }
 
 /**
- * Whether the agent has too little free of a special resource for this many tasks. Special means anything but cpus and
- * memory, such as GPUs. If `except` describes another task, the resources that it needs too are not checked.
+ * Whether the agent is short of a special resource that the tasks need. Any resource other than cpus and memory is
+ * special, such as GPUs. If another task is given as `except`, the check skips the resources used by that task.
  */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
@@ -251,9 +254,9 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Compare with the requested amount, even if the job takes whole agents. Suppose it requests 1 GPU, and 1 of the
-    // agent's 4 is busy. If all 4 counted as needed, the job would seem to wait for GPUs rather than cpus, and other
-    // jobs could keep taking the cpus that it needs.
+    // Compare with the requested amount, even if the job takes whole agents. Suppose the job requests 1 GPU, and 3 of
+    // the agent's 4 GPUs are free. If all 4 counted as needed, the job would seem to be waiting for a GPU. Its claim
+    // would then leave out the cpus, and other jobs could keep taking them.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }

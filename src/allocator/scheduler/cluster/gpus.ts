@@ -1,6 +1,6 @@
 /**
- * Counts GPUs by model on agents that have several models. The agent chooses the GPUs of a task, and reports them
- * later. Until then the scheduler assumes the worst: that the task got GPUs of the wanted model.
+ * Counts GPUs by model on agents that have several models. The agent chooses a task's GPUs, and reports its choice
+ * later. Until then the scheduler assumes the worst: that the task took the model that a waiting request needs.
  */
 import { hasModel } from '../../../resources/devices.js';
 import type { SchedulerCache, Gpu, Row, Shape } from '../model.js';

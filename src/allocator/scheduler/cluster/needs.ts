@@ -1,14 +1,14 @@
 /**
- * Computes how much of an agent some tasks take. Usually that is their size times their number. A layout adds a minimum
- * for each agent, which may be the whole agent.
+ * Computes the resources that a request's tasks take on one agent. Usually that is the task size times the number of
+ * tasks. A request's `layout` can also set a minimum per agent, up to the whole agent.
  */
 import type { SchedulerCache, Row, Shape } from '../model.js';
 import { poolsFor, sumOf } from './pools.js';
 
 /**
- * The least that a request takes of one resource on this agent, however few tasks it runs there. For exclusive use,
- * that is all of it except what services use. `at` is the resource's index in `shape.kinds`. REQUIRES: `shape.layout`
- * is set.
+ * The minimum amount of one resource that a request takes on this agent, regardless of the number of tasks. For
+ * exclusive use, the minimum is the agent's total minus the amount used by services. `at` is the resource's index in
+ * `shape.kinds`. REQUIRES: `shape.layout` is set.
  */
 function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): number {
   const least = shape.least[at]!;
@@ -18,7 +18,7 @@ function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): n
   return Math.max(least, sumOf(row.total, poolsFor(cache, shape, row), kind) - row.services[kind]!);
 }
 
-/** How much of one resource this many tasks take on the agent. `at` is the resource's index in `shape.kinds`. */
+/** The amount of one resource that the tasks take on the agent. `at` is the resource's index in `shape.kinds`. */
 export function needOn(cache: SchedulerCache, shape: Shape, row: Row, at: number, tasks: number): number {
   const ofTasks = tasks * shape.amounts[at]!;
   return shape.layout === null || tasks === 0 ? ofTasks : Math.max(ofTasks, minimumOn(cache, shape, row, at));

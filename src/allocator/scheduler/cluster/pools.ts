@@ -1,7 +1,7 @@
 /**
- * A pool is the part of an agent's resources that the same clients may use. There is one for unreserved resources, and
- * one for each role with reservations. A role's refined reservations (made on top of another reservation) are a
- * separate pool, since only frameworks with RESERVATION_REFINEMENT may use them.
+ * Splits an agent's resources into pools, according to who may use them. Unreserved resources form one pool, and each
+ * role's reservations form another. A role's refined reservations (made on top of another reservation) are a separate
+ * pool, since only frameworks with RESERVATION_REFINEMENT may use them.
  */
 import { cached } from '../../../base/cached.js';
 import type { Descriptor } from '../../../resources/descriptor.js';
@@ -112,8 +112,8 @@ export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
 });
 
 /**
- * Picks the given amounts (keyed by `keyOf`) out of the lots, starting with the last lot. From a range or a set it
- * picks the last items: two ports out of 1000-1009 are 1008 and 1009.
+ * Picks the given amounts (keyed by `keyOf`) from a list of resources, starting at the end of the list. Ranges and sets
+ * are also taken from the end: picking two ports from 1000-1009 gives 1008 and 1009.
  */
 export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
   if (amounts.size === 0) return Resources.EMPTY;

@@ -54,7 +54,7 @@ export function amountsOn(cache: SchedulerCache, shape: Shape, placements: reado
   });
 }
 
-/** Sorts agents by size, smallest first. Tasks that take whole agents use the least quota in this order. */
+/** Sorts agents by size, smallest first. A task that takes a whole agent uses less quota on a smaller agent. */
 export function smallestFirst(cache: SchedulerCache, shape: Shape, candidates: readonly Placement[]): Placement[] {
   const sized = candidates.map((candidate) => ({
     candidate,
@@ -99,11 +99,10 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
 }
 
 /**
- * A request that starts at `startMs` must not use up quota that is being saved for other waiting requests. This lists
- * the claims of those requests.
+ * Lists the other requests' claims for which `entry` must leave quota unused if it starts at `startMs`.
  *
- * A claim counts if its start time is known. An older claim that waits for quota counts too, unless this request has a
- * known start time itself. Claims of lower priority tiers, and claims from which it may borrow, never count.
+ * The list includes claims with a known start time. If `entry` has no known start time, the list also includes older
+ * claims that are waiting for quota. A claim is left out if `entry` outranks its owner or may borrow its resources.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -119,7 +118,10 @@ export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, 
   });
 }
 
-/** The remaining quota for each of `shape.kinds`, minus what these claims need; null if no quota applies. */
+/**
+ * How much quota the role has left for each resource in `shape.kinds`, after subtracting the amounts needed by
+ * `claims`. Null if no quota applies.
+ */
 export function quotaLeftOf(cache: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
   const { quotaRole, kinds } = shape;
   const quota = cache.quotas.get(quotaRole);
@@ -140,18 +142,18 @@ export function quotaLeftOf(cache: SchedulerCache, shape: Shape, claims: readonl
   return quotaLeft.every((amount) => amount === Infinity) ? null : quotaLeft;
 }
 
-/** The remaining quota for a request that starts now, minus what other claims need; null if no quota applies. */
+/** How much quota a request may use now, excluding quota saved for other requests. Null if no quota applies. */
 export function quotaLeftNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
-  // A request whose planned start time has come may use all the remaining quota, whatever other requests have claimed.
-  // That quota was saved for it: every task that started since it made its claim had to leave the quota unused.
+  // Once this request's planned start time has come, ignore the claims of other requests. The remaining quota was saved
+  // for this request: while it held its claim, new tasks had to leave that quota unused.
   const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
   return quotaLeftOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
 }
 
-/** Whether the remaining quota is too small for the shape's next task or gang. Ignores reservations. */
+/** Whether the remaining quota is too small for the request's next task or gang. Ignores reservations. */
 export function isShortOf(cache: SchedulerCache, quotaLeft: readonly number[] | null, shape: Shape): boolean {
   return quotaLeft !== null && startAmounts(cache, shape).some((amount, at) => amount > quotaLeft[at]!);
 }
@@ -169,9 +171,9 @@ export function competesForQuota(cache: SchedulerCache, first: TaskClass, second
 }
 
 /**
- * The time at which enough tasks of the role will have ended for its quota to cover both the shape and these claims.
- * Returns 0 if the quota suffices now. Returns Infinity if the time is unknown, for example because the resources are
- * held back for the guarantees of other roles.
+ * Predicts when finishing tasks will have freed enough of the role's quota for a new task or gang (`shape`), on top of
+ * the quota needed by `claims`. Returns 0 if the quota suffices now. Returns Infinity if the time is unknown, for
+ * example because the resources are held back for the guarantees of other roles.
  */
 export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
   if (cache.quotas.size === 0 || !isShortOf(cache, quotaLeftOf(cache, shape, claims), shape)) return 0;
@@ -196,7 +198,7 @@ export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readon
   return Infinity;
 }
 
-/** Whether one task or gang of the shape by itself exceeds its role's quota limit. */
+/** Whether a single task or gang of this size exceeds the role's quota limit, even with nothing else running. */
 export function exceedsLimit(cache: SchedulerCache, shape: Shape): boolean {
   const limits = cache.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || shape.kinds === null) return false;
@@ -205,7 +207,7 @@ export function exceedsLimit(cache: SchedulerCache, shape: Shape): boolean {
   return shape.kinds.some((kind, at) => needs[at]! > limits[kind]!);
 }
 
-/** The cluster's total of one resource in the reservations that the shape may use. */
+/** Sums one resource over all reservations in the cluster that these tasks may use. */
 function reservedFor(cache: SchedulerCache, shape: Shape, kind: number): number {
   if (cache.reservedRows === 0) return 0;
 
@@ -217,7 +219,7 @@ function reservedFor(cache: SchedulerCache, shape: Shape, kind: number): number 
   return sum;
 }
 
-/** Whether quota would allow a start once all batch work has ended and only services run. */
+/** Whether the role would have enough quota for the next task or gang if all batch work ended. */
 export function fitsQuotaBesideServices({ scheduler }: AllocatorState, cache: SchedulerCache, shape: Shape): boolean {
   const { quotaRole, kinds } = shape;
   if (cache.quotas.size === 0 || kinds === null) return true;

@@ -1,7 +1,7 @@
 /**
- * The order in which agents are tried. A job takes the first agent on which it fits. So agents with GPUs or a large
- * part of any resource come last, and stay free for the jobs that need them. An agent's **scarcity** measures this: the
- * weighted sum of its fractions of the cluster's resources.
+ * The order in which agents are tried. A job takes the first agent on which it fits, so large agents and agents with
+ * GPUs come last, to stay free for the jobs that need them. The sort key is an agent's **scarcity**: the agent's
+ * fraction of each cluster resource, weighted and summed.
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
@@ -21,8 +21,8 @@ const WEIGHTS: ReadonlyMap<string, number> = new Map([
 const PARTS = 2 ** 40;
 
 /**
- * The tie-breaker for agents with equal scarcity. The agent id is compared last, because ids depend on the order in
- * which agents registered.
+ * The tie-breaker for agents that rank equally by their resources. The agent id is compared last, because ids depend on
+ * the order in which agents registered.
  */
 export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): string {
   return [naturalKey(hostname), total.toString(), JSON.stringify(attributes), naturalKey(id)].join(' ');
@@ -36,7 +36,7 @@ export function rankRows(cache: SchedulerCache): void {
   const { names, rowOf } = cache;
   const amountOn = (row: Row, kind: number): number => sumOfPools(row.total, kind, names.length);
 
-  // The former order is nearly right, which makes the sort fast.
+  // Start from the previous order, because sorting a nearly sorted list is fast.
   const kept = cache.rows.filter((row) => rowOf.get(row.agent.index) === row);
   const rows = kept.concat([...rowOf.values()].filter(({ rank }) => Number.isNaN(rank)));
   const factors = names.map((name, kind) => {

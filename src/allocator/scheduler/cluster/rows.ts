@@ -45,8 +45,11 @@ export function removeRow(cache: SchedulerCache, row: Row): void {
 }
 
 /**
- * How much of an agent has changed. `amounts`: at most its free resources and the end times of its tasks. `services`:
- * the resources that its services use. `agent`: its own properties, such as its total resources or maintenance window.
+ * Which part of an agent's state has changed:
+ *
+ * - `amounts`: at most its free resources and the end times of its tasks.
+ * - `services`: the resources used by its services.
+ * - `agent`: its own properties, such as its total resources or maintenance window.
  */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
@@ -61,7 +64,7 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   addToSums(cache, row, 1);
 
   // Retry waiting requests on this agent if resources became free, or if the agent or its services changed. Even a new
-  // service can help: a request for a whole 16-cpu agent needs only 14 free cpus once 2 are known to run a service.
+  // service can make a request fit, because a request for a whole agent does not need the resources used by services.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;
@@ -136,8 +139,8 @@ function endsOf({ scheduler }: AllocatorState, cache: SchedulerCache, row: Row):
 }
 
 /**
- * What the clients on an agent use of their quotas. Only unreserved resources are summed, since reservations already
- * count against a quota, used or not.
+ * The quota usage of each client on the agent. Only unreserved resources are summed, since reservations already count
+ * against a quota, used or not.
  */
 function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row['uses'] {
   return holders.flatMap((client, at) => {
@@ -149,7 +152,7 @@ function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row[
   });
 }
 
-/** What the agent will have free once all its tasks with a time limit have ended. Indexed like `Row.free`. */
+/** The resources that will be free once the agent's time-limited tasks have all ended. Indexed like `Row.free`. */
 export function freeAfterLimits({ free, ends }: Row): number[] {
   if (ends.length === 0) return free;
   return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));

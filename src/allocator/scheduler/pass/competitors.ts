@@ -38,8 +38,8 @@ interface Party {
 }
 
 /**
- * Compares the shares of requests with those of their competitors, during one scan. There may be thousands of
- * competitors, so their shares are read lazily.
+ * Decides whether competing frameworks should be served before a request, by comparing shares. An instance lasts for
+ * one scan. There may be thousands of competitors, so their shares are read lazily.
  */
 export class Competitors {
   private isAny: boolean | null = null;
@@ -56,8 +56,8 @@ export class Competitors {
   }
 
   /**
-   * Whether competitors must be served first, because starting these tasks would leave too few free resources for them
-   * to reach the same share. `amounts` has the resources of the tasks, in the order of `Shape.kinds`.
+   * Whether competing frameworks must be served before this request. They go first if its tasks would leave them too
+   * few free resources to reach an equal share. `amounts` lists the tasks' resources, in the order of `Shape.kinds`.
    */
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
@@ -71,8 +71,8 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Repeat the check without the frameworks that have recently declined all of these agents, since their offer
-    // filters keep the agents from them anyway. Reading the filters is costly, so this check comes last.
+    // Repeat the check, ignoring frameworks that have recently declined all of these agents. Their offer filters would
+    // block a new offer anyway. Reading the filters is costly, so this check comes last.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
@@ -103,7 +103,7 @@ export class Competitors {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
   }
 
-  /** Adds the share of started tasks to their client and its roles. */
+  /** Records that tasks have started, by adding `share` to their client, its role and all ancestor roles. */
   charge({ client }: Entry, share: number): void {
     if (this.isEmpty) return;
 
@@ -114,11 +114,11 @@ export class Competitors {
   }
 
   /**
-   * Computes the competitors' deficit, and returns whether `isLarge` accepts it.
+   * Whether the competing frameworks would have a large deficit, as judged by `isLarge`, if the request gained `share`.
    *
-   * The deficit is the fraction of the cluster that competitors need to catch up after the request has gained `share`.
-   * If the request's role grows to 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits
-   * are summed over all levels of the sorter tree. If `counts` is given, it selects the competitors to include.
+   * The deficit is the fraction of the cluster that they would need in order to catch up. If the request's role grows
+   * to 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits are summed over all levels
+   * of the sorter tree. The optional filter `counts` selects the competitors to include.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
@@ -157,7 +157,10 @@ export class Competitors {
     return deficit;
   }
 
-  /** Whether the client ranks behind the request. They are compared where their paths in the sorter tree diverge. */
+  /**
+   * Whether `client` comes after the request's own client in fair-share order. The two are compared at the level where
+   * their paths in the sorter tree diverge.
+   */
   private comesAfter(client: Client, entry: Entry): boolean {
     const path = pathOf(this.state, client);
     return pathOf(this.state, entry.client).some((node) => {
@@ -247,9 +250,11 @@ function isAtLimit(state: AllocatorState, client: Client): boolean {
 }
 
 /**
- * The fraction of the cluster that a competing role or framework (`sibling`) needs to catch up with `own`, whose share
- * is about to rise by `growth`. Between a job and a framework of the same role, priority decides first: the result is 1
- * if the framework's priority is higher, and 0 if it is lower.
+ * How much of the cluster a competing role or framework (`sibling`) must gain to catch up with `own`, as a fraction.
+ * The share of `own` is about to rise by `growth`.
+ *
+ * If a job competes with a framework in the same role, priority decides first: the result is 1 if the framework's
+ * priority is higher, and 0 if it is lower.
  */
 function deficitOf(sibling: Party, own: Party, { client, record }: Entry, growth: number): number {
   const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * sibling.weight);

@@ -33,7 +33,7 @@ interface QueueNode {
   key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
-  /** The smallest share of any child node below which a request has failed to fit in this scan. */
+  /** The smallest share among the children whose subtree has a request that did not fit in this scan. */
   leastPassed: number;
   /**
    * Whether this tier's heap of users is out of order. A user has the same share in all tiers, so starting a task in
@@ -90,7 +90,7 @@ export class FairQueue<T extends Waiting = Entry> {
   private readonly cursors: Cursor[] = [];
   private current: QueueNode | null = null;
 
-  /** `advance` moves a cursor to the user's next request to attempt, and returns it; null if there is none. */
+  /** `advance` moves a cursor to the user's next request to try. It returns that request, or null if none is left. */
   constructor(
     state: AllocatorState,
     cache: Pick<SchedulerCache, 'queuesOf'> & Partial<Pick<SchedulerCache, 'names'>>,
@@ -102,8 +102,8 @@ export class FairQueue<T extends Waiting = Entry> {
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // A custom role sorter needs the resource names (`cache.names`). Preemption leaves them out on purpose to turn
-        // that sorter off, because it always orders roles by dominant share.
+        // A custom role sorter needs the resource names (`cache.names`). The preemption code always orders roles by
+        // dominant share, so it omits the names to disable the custom sorter.
         if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);

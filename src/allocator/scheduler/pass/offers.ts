@@ -1,4 +1,7 @@
-/** Turns the placements of a pass into offers. Each offer is for one request, and its client holds the resources. */
+/**
+ * Turns the scheduler's placements into offers. Each offer serves one request, and its resources count as held by the
+ * requesting framework.
+ */
 import type { Resources } from '../../../resources/resources.js';
 import { isPlanned, sendDemand } from '../../demand/demand.js';
 import { refreshGang } from '../../demand/gangs.js';
@@ -42,7 +45,7 @@ export class Starts {
    * offer that has not been answered.
    */
   isAnyLeft = false;
-  /** The estimated cost of all starts for the master, in units of one task. */
+  /** An estimate of the master's work to start everything placed so far. One unit is the cost of starting one task. */
   work = 0;
   private readonly byEntry = new Map<Entry, Start[]>();
   private readonly byRow = new Map<Row, Start[]>();
@@ -116,8 +119,8 @@ export class Starts {
   }
 
   /**
-   * Tells the engine, which makes the ordinary offers, what the frameworks served in this pass still need. Call it
-   * after the last offer of the pass.
+   * Reports the remaining demand of each served framework to the engine (the code that makes ordinary offers). Call
+   * this after the last offer of the pass.
    */
   finish(): void {
     const { state } = this;
@@ -125,8 +128,8 @@ export class Starts {
       if (state.scheduler.queues.byClient.has(client)) continue;
 
       if (state.scheduler.onlyPlanned.has(client)) {
-        // The scheduler places all requests of this framework, so the engine that makes ordinary offers need not be
-        // told what is left of them.
+        // This framework gets all its offers from the scheduler. The allocation cycle never serves it, and so does not
+        // need its updated demand.
         updatePriority(state, client);
         state.scheduler.touchClient(client);
         continue;
@@ -160,8 +163,8 @@ export class Starts {
       taken.set(key, isScalar ? needed : free);
       if (isScalar || names[at % names.length] === 'ports') continue;
 
-      // For a resource that is a set or range, the scheduler does not know which items the task wants. So offer all
-      // free items, but hold back as many as other starting tasks and claims on this agent need.
+      // For a set or range resource, the scheduler does not know which items the task wants. So offer as many free
+      // items as possible, leaving just enough for the agent's claims and other starting tasks.
       const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
       const sum = wanted.reduce((a, b) => a + b, 0);
       if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
@@ -172,8 +175,8 @@ export class Starts {
   }
 
   /**
-   * Removes ports from the resources of an offer: the ports that other starting tasks and claims on the agent need, and
-   * the fixed ports of other jobs. All other free ports stay in the offer.
+   * Removes the ports needed by other work from an offer. This covers the agent's claims, its other starting tasks, and
+   * the fixed ports of other jobs. All remaining free ports stay in the offer.
    */
   private withoutPortsOfOthers(resources: Resources, start: Start, others: readonly Start[]): Resources {
     const { entry, row } = start;
@@ -190,8 +193,9 @@ export class Starts {
       ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
-    // Keep port numbers that other jobs require, such as 8080, out of an offer for a job, on whichever agent. Do not do
-    // so for other frameworks: their requests cannot name port numbers, so they might need any of these ports.
+    // Some jobs require a fixed port, such as 8080. Keep those ports out of offers to other jobs, on every agent.
+    // Offers to ordinary frameworks are exempt: a framework cannot request a port by number, so it might need any of
+    // these ports.
     const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
     const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
     const any = here.reduce((sum, need) => sum + need.any, 0);

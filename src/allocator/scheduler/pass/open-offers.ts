@@ -1,9 +1,10 @@
 /**
- * Discounts unanswered offers when the scheduler compares shares.
+ * Keeps unanswered offers from inflating the shares that the scheduler compares.
  *
- * The engine counts an offer in full, as Mesos does. But a framework without stated demand is offered all that is free
- * on an agent. If the cpus are busy, the spare memory is always on offer to some framework, whose role then seems to
- * hold most of the cluster. Without the discount, jobs of other roles would take all cpus from that role.
+ * As in Mesos, offered resources normally count in full towards a share. But a framework that does not state its demand
+ * is offered everything that is free on an agent. When the cpus are busy, the spare memory is therefore always on offer
+ * to some framework, whose role then seems to hold most of the cluster. Without a correction, that role would lose all
+ * its cpus to the jobs of other roles.
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';

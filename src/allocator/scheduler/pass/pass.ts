@@ -68,8 +68,8 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
 }
 
 /**
- * Extends the list of task classes that do not fit with the list of the previous pass. This is needed after a pass that
- * stopped early, and so did not examine every class.
+ * Merges the task classes that did not fit in this pass with those from the previous pass. Needed when a pass stops
+ * early, before it has examined every class.
  */
 function withEarlier(
   { classes }: SchedulerCache,

@@ -10,8 +10,8 @@ import type { Competitors } from './competitors.js';
 import type { AgentSearch } from './search.js';
 
 /**
- * A request that does not fit may be overtaken for this long before it gets a claim to protect it. Against lower tiers
- * of its own role, it is protected at once.
+ * How long other work may overtake a request that does not fit. After this time, the request may claim resources. No
+ * delay applies if the other work is in a lower priority tier of the same role.
  */
 const OVERTAKE_MS = 10_000;
 
@@ -27,8 +27,8 @@ export class PassedOver {
   ) {}
 
   /**
-   * Whether it is this task class's turn to have resources kept free. A user's requests that need the same agents (a
-   * claim group) get one claim at a time. True if this class holds that claim, or is the next to get it.
+   * Whether this task class holds its claim group's claim, or is next in line for it. A claim group contains one user's
+   * requests for the same agents, and gets only one claim at a time.
    */
   isFirstInGroup(taskClass: TaskClass): boolean {
     const { claimGroup } = taskClass;
@@ -40,8 +40,8 @@ export class PassedOver {
   }
 
   /**
-   * Records that a request does not fit, and tries to claim agents for it with a definite start time. It does not try
-   * if a user or role with a smaller share is also waiting (`isBehind`). Call it only if `isFirstInGroup` is true.
+   * Records that a request does not fit, and tries to give it a claim with a known start time. Skips the claim if a
+   * user or role with a smaller share is also waiting (`isBehind`). REQUIRES: `isFirstInGroup` is true.
    */
   add(taskClass: TaskClass, isBehind: boolean): void {
     this.claimGroups.add(taskClass.claimGroup);
@@ -52,9 +52,9 @@ export class PassedOver {
   }
 
   /**
-   * Keeps a request that is about to start from starving those ahead of it in the queue. Requests that did not fit, and
-   * that this start would delay, get to claim their resources first. If the starting request has a claim itself, only
-   * requests of higher priority tiers get to do so. Returns whether any claim was made.
+   * Prevents starvation when a request is about to overtake earlier requests that did not fit. If the new tasks would
+   * delay an earlier request, that request may claim resources first. If the overtaking request already has a claim, it
+   * yields only to higher priority tiers. Returns whether any claim was made.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -71,11 +71,11 @@ export class PassedOver {
   }
 
   /**
-   * Claims resources for the requests that did not fit, before the allocation cycle offers what is free to frameworks.
-   * Otherwise frameworks would take each resource as it is freed, and a large request would never fit.
+   * Claims resources for the requests that did not fit, before the free resources are offered to frameworks. Otherwise
+   * frameworks would take each resource as it is freed, and a large request would never fit.
    *
-   * A request gets no claim while a framework is ahead of it in fair-share order. The exception is when a framework
-   * behind the request has launched a task, which shows that the frameworks ahead do not want the resources.
+   * A request normally gets no claim while a framework is ahead of it in fair-share order. But if a framework further
+   * back has launched a task, the frameworks ahead evidently do not want the resources, so the claim is allowed.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -105,8 +105,8 @@ export class PassedOver {
     const first = findPromise(state, cache, taskClass);
     if (first === null) return false;
 
-    // This request might claim agents that are needed by requests ahead of it, which did not fit either. So let those
-    // claim first, and search again if any of them did.
+    // Requests further ahead in the queue may be waiting for the same agents. Let those requests claim agents first,
+    // and repeat the search if they do.
     const hasOthers = this.claimFor((other) => this.isProtected(other, taskClass.entries[0]!));
     const promise = hasOthers ? findPromise(state, cache, taskClass) : first;
     if (promise !== null) this.search.close(beginPromise(state, cache, taskClass, promise));
@@ -114,8 +114,8 @@ export class PassedOver {
   }
 
   /**
-   * Whether a request that did not fit may no longer be overtaken by the request `later`, because it has a higher
-   * priority tier or has waited long enough. A null `later` stands for the frameworks that get ordinary offers.
+   * Whether the class's first request is protected from being overtaken by `later`. A request is protected if it has a
+   * higher priority tier or has waited long enough. A null `later` stands for the frameworks that get ordinary offers.
    */
   private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;

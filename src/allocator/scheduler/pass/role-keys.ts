@@ -6,7 +6,7 @@ import type { AllocatorState } from '../../state.js';
 import { countedPart } from './open-offers.js';
 import { heldByNode } from './shares.js';
 
-/** Adds amounts of these kinds to what a role holds, and returns the role's new sort key. */
+/** Adds resources to a role's total, and returns the role's new sort key. `kinds` lists the resource indexes. */
 export type RoleKey = (kinds: readonly number[], amounts: readonly number[]) => number;
 
 /**

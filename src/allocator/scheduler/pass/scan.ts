@@ -18,14 +18,14 @@ import { shareOfStart } from './shares.js';
 import { type Cursor, type Attempt, FairQueue } from './fair-queue.js';
 
 /**
- * Whether a pass runs before or after the allocation cycle. Only a pass before the cycle holds requests back so that
- * frameworks can be served first.
+ * Whether the scheduler is running before or after the allocation cycle, which makes the ordinary offers to frameworks.
+ * Before the cycle, the scheduler may defer requests so that frameworks are served first.
  */
 export type Phase = 'before cycle' | 'after cycle';
 
 /**
- * The outcomes of trying to start a request. The outcome of a whole scan of the queue is whichever of its requests'
- * outcomes comes last in this list.
+ * The possible outcomes of trying to start a request, from lowest to highest precedence. A scan tries many requests,
+ * and reports the outcome with the highest precedence.
  *
  * - `complete`: nothing is left to do.
  * - `reopened`: a claim has ended or lost resources, so requests that were skipped may fit. Another scan follows.
@@ -37,7 +37,7 @@ export type ScanEnd = (typeof ENDS)[number];
 
 export interface ScanResult {
   readonly end: ScanEnd;
-  /** The classes that were examined and do not fit, grouped by user and in each user's order. */
+  /** The task classes that were tried and did not fit. They are grouped by user, and keep their queue order. */
   readonly unfit: readonly TaskClass[];
 }
 
@@ -91,8 +91,8 @@ export class Scan {
   }
 
   /**
-   * Moves on in a user's queue to the next request worth trying, and returns it: one that fits now, or whose turn it is
-   * to have resources kept free. Returns null at the end of the queue.
+   * Advances the cursor to the user's next request that either fits now or is first in line to claim resources. Returns
+   * that request, or null at the end of the queue.
    */
   private advance(cursor: Cursor): Entry | null {
     const { classes } = cursor.queue;
@@ -146,8 +146,8 @@ export class Scan {
     if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
-    // A user's requests that need the same agents take turns to hold one claim. This request has just given it up by
-    // starting, so rescan the user's queue from the front: a request that was skipped may get the claim now.
+    // A user gets only one claim at a time for the same set of agents. This request's claim has just ended, so a
+    // request that was skipped may now get a claim. Rescan the user's queue from the front.
     cursor.at = 0;
     if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';
@@ -171,9 +171,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // A higher-priority task or a restarting service may take a GPU that was kept free for a waiting request. That
-    // request must then wait for another GPU, and stops keeping the agent's cpus free. Start nothing more on the agent
-    // in this scan, so that the next scan hands out those cpus in fair-share order.
+    // A higher-priority task or a restarting service may take a GPU that was claimed for a waiting request. The request
+    // may then face a long wait for another GPU, in which case its claim releases the agent's cpus. Start nothing more
+    // on the agent in this scan, so that the next scan hands out those cpus in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -184,8 +184,9 @@ export class Scan {
   }
 
   /**
-   * Call this when a job's instance gets an offer on an agent. If resources were kept there for the job's restarts, one
-   * instance's worth is released, because the offer now holds it. What is kept on other agents stays until the launch.
+   * Call this when a job's instance gets an offer on an agent. If the job has claimed resources there for restarts, the
+   * claim shrinks by one instance, because the offer now holds those resources. Resources on other agents stay claimed
+   * until the launch.
    */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
@@ -205,9 +206,8 @@ export class Scan {
     const { scheduler, clockMs } = this.state;
     const { owner, sinceMs, parts } = claim;
 
-    // The claim may have let this request start ahead of a framework with a lower or equal share. To let that framework
-    // catch up, the request's role gets no new promise for a while: a claim that lasted 5 minutes causes a pause of 5
-    // minutes.
+    // Thanks to its claim, this request may have overtaken a framework with a lower or equal share. Let that framework
+    // catch up: promise no new start times to the request's role for a while. The pause lasts as long as the claim did.
     if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }
@@ -217,9 +217,9 @@ export class Scan {
   }
 
   /**
-   * When a request has started on its claimed agents, lets the same user's next request for such agents claim at once,
-   * if it has waited for days. Normally other users get a chance to claim first, but a long backlog of large jobs would
-   * then advance too slowly.
+   * Keeps a long backlog of large jobs moving. When a request starts, its claim ends, and other users normally get the
+   * first chance to claim the agents. But if the same user's next request for those agents has waited for days, that
+   * request gets a claim at once.
    */
   private passClaimOn(claimGroup: ClaimGroup): void {
     const { state, cache } = this;

@@ -1,4 +1,7 @@
-/** Finds the agents on which a request can start now. A request that did not fit before retries only changed agents. */
+/**
+ * Finds the agents on which a request can start now. If a request did not fit earlier, the search covers only the
+ * agents that have changed since.
+ */
 import { groupOf, candidateGroups, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
@@ -16,13 +19,13 @@ const NOWHERE: readonly Placement[] = [];
 const FEW_ROWS = 0.1;
 
 /**
- * The agent searches of one scan. Nothing becomes free during a scan, so a class never retries an agent on which it did
- * not fit.
+ * Searches for agents during one scan of the queue. No resources become free during a scan, so if a task does not fit
+ * on an agent, that agent is not retried for the same task class.
  */
 export class AgentSearch {
-  /** The number of starts in this scan. The caller increments it. */
+  /** How many tasks this scan has started, counting a gang as one. The caller increments this counter. */
   starts = 0;
-  /** The classes that quota has restricted in this scan. */
+  /** The task classes that may have been held back by quota in this scan. */
   readonly limited = new Set<TaskClass>();
   private readonly closed = new Set<Row>();
   private readonly opened: Candidates;
@@ -40,8 +43,7 @@ export class AgentSearch {
 
   /**
    * Prevents tasks from starting on these agents until the next scan. Used when a claim releases its agents in the
-   * middle of a scan: requests that the scan has already tried must get a chance at these agents before later requests
-   * do.
+   * middle of a scan. Otherwise the agents would go to later requests, ahead of the requests that were already tried.
    */
   close(rows: readonly Row[]): void {
     for (const row of rows) {
@@ -77,14 +79,14 @@ export class AgentSearch {
     return this.withFree.get(kind)!;
   }
 
-  /** The placements for the class's next start: one task, or all tasks of a gang. Empty if it does not fit. */
+  /** Finds agents for the next task or gang of the task class. Returns an empty list if the tasks do not fit. */
   find(taskClass: TaskClass): readonly Placement[] {
     const { cache, nowMs } = this;
     if (taskClass.kinds === null || !(taskClass.needsFullSearch || this.opened.mayFit(taskClass))) return NOWHERE;
 
     const quotaLeft = quotaLeftNow(cache, taskClass.entries[0]!, taskClass, nowMs);
-    // Remember the requests that quota holds back. The next scan must retry them on all agents, not only on changed
-    // ones, because a task that ends on one agent frees quota for all.
+    // Remember which requests are held back by quota. The next scan must retry them even on unchanged agents, because
+    // quota freed on one agent can be used on any other.
     const isShort = isShortOf(cache, quotaLeft, taskClass);
     if (isShort || (quotaLeft !== null && taskClass.layout !== null)) this.limited.add(taskClass);
     if (isShort && cache.reservedRows === 0) return NOWHERE;
@@ -190,8 +192,8 @@ export class AgentSearch {
   }
 
   /**
-   * Places a gang with a layout on as few agents as possible. If that placement exceeds the role's quota, the smallest
-   * agents are tried instead: a gang that takes whole agents uses less quota there.
+   * Places a gang with per-agent requirements (`layout`) on as few agents as possible. If the result exceeds the role's
+   * quota, tries the smallest agents instead, since taking a whole agent costs less quota when the agent is small.
    */
   private packGang(taskClass: TaskClass, quotaLeft: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;
@@ -214,8 +216,8 @@ export class AgentSearch {
 }
 
 /**
- * Splits the resources that the tasks need between the agent's reservations, which are used first, and its unreserved
- * resources. The result is indexed like `Row.free`. REQUIRES: the tasks fit.
+ * Decides how much the tasks take from the agent's reservations, and how much from its unreserved resources.
+ * Reservations are used first. The result is indexed like `Row.free`. REQUIRES: the tasks fit.
  */
 export function amountsFor(
   cache: SchedulerCache,

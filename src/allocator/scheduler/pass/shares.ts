@@ -1,6 +1,6 @@
 /**
- * Computes the dominant shares of roles, frameworks and users. The shares of roles and frameworks are read from the
- * engine, so that jobs and frameworks compete under the same DRF.
+ * Computes the dominant shares of roles, frameworks and users. Role and framework shares come from the engine (the code
+ * that makes ordinary offers), so that jobs and frameworks compete under the same DRF accounting.
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import { withoutRank } from '../../demand/priorities.js';
@@ -83,7 +83,7 @@ export function shareOfStart(
   return dominantShare(state, named);
 }
 
-/** The dominant share of a user's batch tasks. A framework with stated demand counts as a single user. */
+/** The dominant share of a user's batch tasks. A framework that sends its own requests counts as a single user. */
 export function shareOfUser(state: AllocatorState, { client, user }: UserQueue): number {
   if (user === null) return withoutRank(shareOfNode(state, client.node), client);
 

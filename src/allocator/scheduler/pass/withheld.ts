@@ -1,6 +1,6 @@
 /**
- * Hides claimed resources from the engine, because a framework that is offered them could hold the offer indefinitely.
- * Resources that quota guarantees need are never withheld.
+ * Keeps claimed resources out of ordinary offers, because a framework could hold such an offer indefinitely. Resources
+ * are never withheld if they are needed to meet quota guarantees.
  */
 import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
@@ -13,9 +13,9 @@ import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
- * Keeps claimed resources out of the ordinary offers to frameworks. Normally only changed agents are updated. But
- * enough must stay available in the whole cluster to meet quota guarantees, so if there are any guarantees, all agents
- * with claims are updated.
+ * Keeps claimed resources out of the ordinary offers to frameworks. Normally only changed agents are updated. If any
+ * role has a quota guarantee, all agents with claims are updated, because guarantees limit the total that may be
+ * withheld across the cluster.
  */
 export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const { names, staleWithheld, free } = cache;
@@ -31,8 +31,9 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * Returns the free resources of an agent that are set aside for these claims. `surplus` is a cluster-wide budget of
- * unreserved resources, which protects quota guarantees. The result stays within the budget, and is deducted from it.
+ * Returns the agent's free resources that are set aside for these claims. To protect quota guarantees, `surplus` caps
+ * the unreserved resources that may be set aside across the cluster. This function deducts the amounts that it takes
+ * from `surplus`.
  */
 export function keptBy(
   { names }: SchedulerCache,

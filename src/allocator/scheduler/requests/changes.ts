@@ -20,7 +20,7 @@ import type { AllocatorState } from '../../state.js';
 import { placesAfterEnd, placesAfterRequest } from './places.js';
 import { addTimes, type Queue, type QueuedRecord, type QueueFields } from './records.js';
 
-/** An offer for a request that its framework has not answered. */
+/** An unanswered offer that was made for a request. */
 export interface OpenOffer {
   readonly agentId: string;
   readonly resources: Resources;
@@ -69,8 +69,8 @@ function checkFields({ gang, resources }: RequestRecord, fields: QueueFields): v
 }
 
 /**
- * Adds or replaces a request. Returns false if it is new or its tasks have changed; its unanswered offers must then be
- * rescinded. Throws MeteError before anything changes.
+ * Adds or replaces a request. Returns false if the request is new or its task requirements have changed. The caller
+ * must then rescind the request's unanswered offers. An invalid request throws MeteError and changes nothing.
  */
 export function putRequest(
   state: AllocatorState,
@@ -111,8 +111,8 @@ export function putRequest(
   record.count = count;
   record.wanted = count;
   record.offered.clear();
-  // The framework may have sent this request before it answered earlier offers for it. Count those offers against the
-  // request, so that no task gets a second offer.
+  // Some offers for this request may still be unanswered. Subtract the tasks that those offers cover from the waiting
+  // tasks, so that no task gets a second offer.
   for (const { agentId, resources } of isSame ? open : []) {
     const hasOwnAgent = queued.layout !== undefined && queued.layout.minAgents === undefined;
     const most = hasOwnAgent ? Math.min(1, record.wanted) : record.wanted;
@@ -122,8 +122,7 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // The update may be stale: it may count tasks as running that the scheduler already knows have finished. Record those
-  // tasks as finished again.
+  // The framework's update may be stale, and count finished tasks as running. Mark those tasks as finished again.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -184,7 +183,10 @@ export function removeRecord(state: AllocatorState, record: QueuedRecord): void 
   if (--user.records === 0) users.delete(record.queued.user);
 }
 
-/** Removes the queue of a client, because the client is removed or now states an ordinary demand. */
+/**
+ * Removes a client's job queue. Used when the client is removed, or starts sending its requests as one list (a stated
+ * demand).
+ */
 export function dropQueue(state: AllocatorState, client: Client): void {
   const { byClient } = state.scheduler.queues;
   for (const record of byClient.get(client)?.byId.values() ?? []) removeRecord(state, record);
@@ -254,9 +256,9 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
 }
 
 /**
- * Returns a copy of the fields after `ended` tasks have finished, with `changes` applied. The extra resources that the
- * tasks held (`surplus`) are not tracked by task, so they shrink proportionally. This runs for every task, so it avoids
- * object spreads, which are slow in Node 20.
+ * Returns a copy of the fields with `ended` fewer running tasks, and with `changes` applied. The tasks' extra resources
+ * (`surplus`) are known only as a total, so that total shrinks in proportion. This function runs for every task, so it
+ * avoids object spreads, which are slow in Node 20.
  */
 function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);

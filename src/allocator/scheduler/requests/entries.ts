@@ -68,12 +68,15 @@ function newEntry({ settings }: AllocatorState, client: Client, record: RequestR
   };
 }
 
-/** Adds or updates the cache entry of a request that has waiting tasks, or keeps the resources of finished tasks. */
+/**
+ * Adds or updates a request's cache entry. A request needs an entry while it has waiting tasks, or while the resources
+ * of its finished tasks are kept free.
+ */
 export function putEntry(state: AllocatorState, cache: SchedulerCache, client: Client, record: RequestRecord): Entry {
   const { serial, sinceMs } = record.identity!;
   const shape = shapeOf(cache, client, record);
 
-  // Age, nice value and gang size determine the sort order. If one has changed, the entry is created again.
+  // Age, nice value and gang size determine the sort order, so recreate the entry if any of the three has changed.
   const known = cache.entries.get(serial);
   const keepsOrder =
     known?.sinceMs === sinceMs && known.nice === niceOf(record) && known.shape.gangSize === shape.gangSize;
@@ -112,8 +115,8 @@ function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
   const taskClass = joinClass(cache, entry, keys);
   if (claim === null) return taskClass;
 
-  // Carry the claim over to the new task class, but end it if this request is not first in line there. Otherwise the
-  // claim would keep resources from an equivalent request that should start earlier.
+  // Carry the claim over to the new task class. If an equivalent request is ahead in that class, end the claim, so that
+  // the request ahead can use the resources.
   taskClass.claimGroup.claim = claim;
   cache.unassigned.add(claim);
   if (taskClass.entries[0] !== entry) endClaim(cache, claim);
@@ -135,7 +138,7 @@ export function removeEntry(cache: SchedulerCache, serial: number): void {
   cache.entries.delete(serial);
 }
 
-/** Recomputes which agents a class excludes and avoids. The next scan then tries it on all agents. */
+/** Recomputes a task class's excluded and avoided agents, and makes the next scan try the class on all agents. */
 export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): void {
   const { record, client } = taskClass.entries[0]!;
   taskClass.needsFullSearch = true;
@@ -154,7 +157,7 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   taskClass.mayAvoid = hasFailures && !isService;
   if (!hasFailures && taskClass.avoided.size === 0) return;
 
-  // A service prefers other agents, but uses an avoided agent rather than stay down until a better agent is free.
+  // For a service, avoiding an agent is only a preference: running there is better than staying down.
   taskClass.avoided = new Set(isService ? [...failing, ...avoided] : []);
   if (isService) return;
 
@@ -166,8 +169,8 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
 }
 
 /**
- * The agents on which the client has an offer filter, because it declined an offer large enough for a task of the
- * request.
+ * The agents that the client has recently declined (its offer filters). An agent counts only if the declined offer was
+ * large enough for one task of the request.
  */
 function declinedAgents({ clients, filters }: AllocatorState, client: Client, request: RequestRecord): Set<string> {
   const ids = new Set<string>();

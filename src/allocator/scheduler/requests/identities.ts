@@ -1,14 +1,16 @@
 /**
- * Recognizes requests with a duration across updates of a demand. A framework resends its whole demand at every change,
- * and an unchanged request must keep its age and its promised start.
+ * Matches a framework's requests with their earlier versions. A framework resends all its requests (its demand) at
+ * every change, and an unchanged request must keep its age and promised start time. Applies only to requests with a
+ * duration.
  */
 import { equalQuantities } from '../../../resources/quantities.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 
 /**
- * Assigns an identity (serial number and waiting time) to each request with a duration. If the previous demand had a
- * request with the same id and task requirements, its identity is reused. Otherwise a new identity is created.
+ * Assigns an identity (serial number and waiting time) to each request with a duration. A request keeps its identity if
+ * the framework's previous list had a request with the same id and task requirements. Any other request gets a new
+ * identity.
  */
 export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
   const { scheduler, clockMs } = state;
@@ -24,8 +26,8 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // If the matching earlier request already got all its tasks, and there is no id to link the two, then the
-      // framework is asking for new tasks. So the waiting time starts again.
+      // A request without an id may look the same as an earlier request that was fully served. In that case the
+      // framework is asking for new tasks, so reset the waiting time.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

@@ -1,16 +1,16 @@
 /**
- * When an instance of a job ends and will restart, its resources are kept free for it. They are called its **place**
- * (docs/run/queue.md, law 8). Only this file changes places; claims and preemption read them.
+ * When a job's instance ends and will restart, its resources are kept free. These resources are the instance's
+ * **place** (docs/run/queue.md, law 8). Only this file changes places. The code for claims and preemption reads them.
  *
- * A place is recorded under the id of the task that ended. It lasts as long as the framework's request lists that task,
- * even as still running: the framework may have sent an update before it heard of the task's end. While the job has an
- * unanswered offer on the same agent, that offer holds the resources instead.
+ * A place is recorded under the id of the ended task, and lasts as long as the framework's request lists that id. The
+ * request may still list the task as running, because the framework may not have heard of the end yet. While the job
+ * has an unanswered offer on the same agent, that offer holds the resources instead.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 
 type Places = Pick<QueueFields, 'keptOn' | 'keptFor'>;
 
-/** Decrements the count of an agent. Returns false if it was not positive. */
+/** Decrements an agent's count. Returns whether the count was positive beforehand. */
 function takeOne(counts: Map<string, number>, agentId: string): boolean {
   const left = counts.get(agentId) ?? 0;
   counts.set(agentId, left - 1);
@@ -29,10 +29,10 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
 }
 
 /**
- * Adds a task that has just ended to the list of those whose resources are kept for a restart. Returns the new list.
+ * Keeps an ended task's resources for its restart, by adding its agent to `keptOn`. Returns the updated fields.
  *
- * If the framework tracks this by task id (`keptFor` is set), the task is added only if its id is in `runningTasks`.
- * Otherwise every task is added, and stays until the framework's next update replaces the list.
+ * If the framework tracks restarts by task id (`keptFor` is set), only tasks in `runningTasks` qualify. Otherwise every
+ * task qualifies, and its agent stays in the list until the framework's next update.
  */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,

@@ -9,8 +9,8 @@ export interface LayoutFields {
   /** The minimum amounts that the tasks take on each agent that they use. */
   readonly perAgent?: Readonly<Record<string, number>>;
   /**
-   * The names of the resources that the tasks use exclusively. With `cpus`, they take all cpus of an agent that
-   * services do not use.
+   * The names of the resources that the tasks use exclusively. For example, `cpus` gives the tasks all of an agent's
+   * cpus, except those used by services.
    */
   readonly whole?: readonly string[];
   /** The range for the number of agents that a gang spans. Without `minAgents`, each task gets its own agent. */
@@ -46,8 +46,8 @@ export interface QueueFields {
   /** Whether the tasks are protected from preemption when they start. */
   readonly isProtected?: boolean;
   /**
-   * The agent of each task that has finished, but that the framework still counts as running. The freed resources are
-   * kept for the request's next tasks. Used only if `isLimited` is true.
+   * The agent id of each finished task that the framework still counts as running. The freed resources are kept for the
+   * request's next tasks. Used only if `isLimited` is true.
    */
   readonly endedOn: readonly string[];
   /** Agents that are used only if no other agent could run a task. */
@@ -60,8 +60,8 @@ export interface QueueFields {
   readonly excluded: readonly string[];
   readonly layout?: LayoutFields;
   /**
-   * The resources that the running and offered tasks hold in addition to what they requested, because of the layout.
-   * For example, a task that requests 2 cpus and takes a whole agent with 16 cpus adds 14 cpus.
+   * The extra resources that running and offered tasks hold because of per-agent requirements (`layout`). For example,
+   * if a task requests 2 cpus but takes a whole 16-cpu agent, the surplus is 14 cpus.
    */
   readonly surplus?: Readonly<Record<string, number>>;
   /** The GPU model that the tasks require; absent if any model will do. */
@@ -80,8 +80,8 @@ export interface QueuedRecord extends RequestRecord {
   count: number;
   queued: QueueFields;
   /**
-   * The tasks that have been placed, but that the framework has not yet reported as running, counted by agent id. Their
-   * offer is unanswered, or they were launched after the request's last update.
+   * The number of tasks, by agent id, that are placed but not yet reported as running. Either the framework has not
+   * answered their offer, or it launched them after it last updated the request.
    */
   readonly offered: Map<string, number>;
   /** How many running or offered tasks currently count towards the user's share. Always 0 for a service. */
@@ -98,7 +98,7 @@ export interface QueueUser {
   records: number;
   /** The resources that the user's batch tasks hold, in thousandths by name. */
   readonly held: Map<string, number>;
-  /** When a task of the user was last offered or ended. */
+  /** The last time that one of the user's tasks got an offer or ended. */
   servedMs: number;
 }
 
@@ -109,7 +109,7 @@ export interface Queue {
   readonly users: Map<string, QueueUser>;
   /** The resources that the queue's running services use, by name. */
   readonly services: Map<string, number>;
-  /** Agents that all requests avoid, each with the reason. */
+  /** Maps the id of each failing agent to the reason. All requests in the queue avoid these agents. */
   failing: ReadonlyMap<string, string>;
   /**
    * Whether the client was active at the last pass, and which capabilities it had. If either changes, all the client's
@@ -122,8 +122,9 @@ export interface Queue {
 export class QueueTable {
   readonly byClient = new Map<Client, Queue>();
   /**
-   * The requests that the scheduler must consider: their framework is active, and they have tasks to start or keep the
-   * resources of finished tasks. For the requests in `changed`, this set is stale until the next cache update.
+   * The requests that the scheduler must consider. Each belongs to an active framework, and has either tasks to start
+   * or a claim on its finished tasks' resources. Updates listed in `changed` appear here only after the next cache
+   * update.
    */
   readonly waiting = new Set<QueuedRecord>();
   /** Records that were added, changed or removed since the last run. */
