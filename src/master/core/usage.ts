@@ -1,4 +1,7 @@
-/** Resources used by running tasks and executors: running sums for frameworks, computed on demand for an agent. */
+/**
+ * Tracks the resources that tasks and executors use. A framework's usage is updated incrementally; an agent's usage is
+ * computed on demand.
+ */
 import { isTerminal, type TaskState } from '../../protocol/messages/task.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { Resources } from '../../resources/resources.js';
@@ -11,7 +14,7 @@ export function hasReleasedResources(state: TaskState): boolean {
   return isTerminal(state) || state === 'TASK_UNREACHABLE';
 }
 
-/** Adds the resources of `times` equal tasks or executors to the usage sums. A negative number subtracts them. */
+/** Adds the resources of a task or executor to the usage totals, multiplied by `times`, which may be negative. */
 export function countUse(
   { counters }: MasterState,
   { framework, role, resources }: Task | Executor,
@@ -39,7 +42,7 @@ export function usedByFramework(agent: Agent): Map<FrameworkId, Resources> {
   return used;
 }
 
-/** What a framework holds on an agent in a role, in the allocator's format. */
+/** The resources that a framework uses on one agent in one role, in the allocator's format. */
 interface Allocation {
   readonly frameworkId: FrameworkId;
   readonly role: string;

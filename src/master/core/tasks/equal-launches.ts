@@ -1,8 +1,8 @@
 /**
  * The fast path of LAUNCH for sequences of equal tasks, which differ only in id, name, and either data or array index.
- * Such tasks share the objects of their description (src/protocol/codec/repeats.ts), so they are cheap to compare.
- * After the first, only their ids and the sum of their resources are validated. test/master/equal-launches.test.ts
- * checks that the result equals that of launching them one by one.
+ * Such tasks are cheap to compare, because their other fields point to the same objects
+ * (src/protocol/codec/repeats.ts). The first task is validated in full. For the rest, only the ids and the total
+ * resources are checked. test/master/equal-launches.test.ts compares this path with launching the tasks one by one.
  */
 import { equalExcept } from '../../../base/equal-except.js';
 import { addColumns, type Columns, MAX_ROWS, type WithColumns } from '../../../protocol/codec/columns.js';
@@ -32,7 +32,10 @@ export interface Launched {
   readonly message: RunTask;
 }
 
-/** Limits the lookahead for equal tasks, so that a long list with invalid tasks still takes linear time. */
+/**
+ * Limits the lookahead for equal tasks. The search restarts after each invalid task, so it could take quadratic time
+ * without a limit.
+ */
 const MAX_AHEAD = 128;
 
 /**

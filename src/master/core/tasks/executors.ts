@@ -1,6 +1,6 @@
 /**
- * Executors. Their resources are allocated with their first task and released when they exit. Also messages between
- * frameworks and executors.
+ * Tracks executors, and relays messages between them and their frameworks. An executor's resources are allocated when
+ * its first task launches, and released when the executor exits.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
@@ -36,7 +36,7 @@ export function removeExecutor(state: MasterState, executor: Executor): void {
   if (ofFramework?.size === 0) agent.executors.delete(framework.id);
 }
 
-/** EXITED_EXECUTOR: sends FAILURE to the framework; the agent sends a status update for each task. */
+/** Handles EXITED_EXECUTOR by sending FAILURE to the framework. The agent reports the executor's tasks separately. */
 export function exitedExecutor(
   state: MasterState,
   agent: Agent,
@@ -47,7 +47,7 @@ export function exitedExecutor(
   const { frameworkId, executorId, status } = call;
   const executor = executorOf(agent, frameworkId, executorId);
   if (executor === undefined) {
-    // The executors of removed frameworks are already removed; their agents still report the exits.
+    // No warning is needed for a removed framework: the master forgets its executors before agents report their exits.
     if (isRemovedFramework(state, frameworkId)) return;
     const fields = { agent: agent.id, framework: frameworkId, executor: executorId };
     warn(effects, 'ignoring exit of unknown executor', fields);
@@ -91,7 +91,7 @@ export function messageToExecutor(
   plain.valid_framework_to_executor_messages++;
 }
 
-/** EXECUTOR_TO_FRAMEWORK: data for a framework; dropped if it is not connected. */
+/** Handles EXECUTOR_TO_FRAMEWORK: forwards the data, or drops it if the framework is disconnected. */
 export function messageToFramework(
   state: MasterState,
   agent: Agent,

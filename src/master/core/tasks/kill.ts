@@ -1,6 +1,6 @@
 /**
- * Kills of tasks, by their framework (KILL) or an operator. They are forwarded to the agent, and resent when a
- * disconnected agent reregisters.
+ * Handles requests from frameworks (KILL) and operators to kill a task. A request is forwarded to the agent, and resent
+ * when a disconnected agent reregisters.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { KillPolicy } from '../../../protocol/messages/task.js';
@@ -14,7 +14,7 @@ export function kill(state: MasterState, framework: Framework, call: MessageOf<'
   const { taskId, agentId, killPolicy } = call;
   const task = framework.tasks.get(taskId);
   if (task === undefined) {
-    // Unknown task: respond as to a reconciliation.
+    // The task is unknown, so treat the call as a reconciliation request.
     const wanted = agentId === undefined ? { taskId } : { taskId, agentId };
     reconcile(state, framework, { type: 'RECONCILE', tasks: [wanted] }, effects);
     return;

@@ -85,8 +85,8 @@ export function launchRefusalOf(state: MasterState, acceptance: Acceptance, task
 }
 
 /**
- * Launches a validated task. Returns the launch as a template for launching equal tasks quickly, or null if the task
- * has started a new executor.
+ * Launches a validated task. Returns a template with which equal tasks can be launched quickly, or null if the task
+ * needed a new executor.
  */
 function launchOne(
   state: MasterState,
@@ -118,7 +118,10 @@ function launchOne(
   return isNew ? null : { given, task: record, message };
 }
 
-/** Sets the task's Unix user in the launch message, if one of the agent's default users replaces root. */
+/**
+ * Adds a default Unix user to the launch message where needed. An agent can configure default users for tasks that
+ * would otherwise run as root.
+ */
 function withDefaultUser<M extends MessageOf<'RUN_TASK'> | MessageOf<'RUN_TASK_GROUP'>>(
   state: MasterState,
   { framework, agent }: Acceptance,
@@ -191,7 +194,7 @@ export function launchGroup(
   toAgent(agent, withDefaultUser(state, acceptance, message), effects);
 }
 
-/** The resources that a task may use: what is left of the offers, and their shared volumes even if already in use. */
+/** The resources that a task may use: the unused part of the offers, plus every offered shared volume. */
 function availableIn({ remaining, shared }: Acceptance): Resources {
   return shared.isEmpty ? remaining : remaining.nonShared().plus(shared);
 }
@@ -218,7 +221,7 @@ function startExecutor(
   return addExecutor(state, { info: copyData(info), given: copyData(given), framework, agent, role, resources });
 }
 
-/** Copies the data, which would otherwise keep the whole network buffer in memory. */
+/** Copies the executor's `data`. The original is a view of a network buffer, and would keep that buffer alive. */
 function copyData(info: ExecutorInfo): ExecutorInfo {
   return info.data === undefined ? info : { ...info, data: info.data.slice() };
 }
@@ -230,8 +233,8 @@ function allocatedExecutor(executor: Executor): ExecutorInfo {
   let made = allocatedExecutors.get(executor);
   if (made === undefined) {
     const { info, role } = executor;
-    // Keep the resources in the framework's order. The agent reports this ExecutorInfo back when it reregisters, and
-    // later launches on the executor must match it exactly.
+    // Do not reorder the resources. The agent reports this ExecutorInfo back when it reregisters, and the framework's
+    // later launches must match the reported ExecutorInfo exactly.
     const resources = info.resources?.map((resource) => ({ ...resource, allocationInfo: { role } }));
     made = resources === undefined ? info : { ...info, resources };
     allocatedExecutors.set(executor, made);

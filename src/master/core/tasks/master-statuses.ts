@@ -50,9 +50,9 @@ export function masterStatus(state: MasterState, detail: StatusDetail): TaskStat
 }
 
 /**
- * Builds the status with which the master answers a reconciliation of a known task. For an ended task of a job, it
- * repeats the agent's original status. The job controller keeps only the first terminal status that it gets, so that
- * status must have the real time and cause.
+ * Builds the reply to a reconciliation request for a known task. If the task belongs to a job and has ended, the reply
+ * repeats the agent's original status. The job controller records only the first terminal status that it receives, so
+ * the reply must carry the real time and cause.
  */
 export function repeatedStatus(state: MasterState, task: Task, taskState: TaskState, message: string): TaskStatus {
   const { id: taskId, framework, agentId, executorId, statuses } = task;
@@ -65,19 +65,22 @@ export function repeatedStatus(state: MasterState, task: Task, taskState: TaskSt
 }
 
 /**
- * The fields that say how a task exited. A reconciliation includes them, since it may reach the framework before the
- * agent resends the terminal status.
+ * The fields that say how a task exited. A reconciliation reply includes these fields, because the reply may reach the
+ * framework before the agent resends the terminal status.
  */
 function endFieldsOf({ exitCode, signal, takenPort }: RecordedStatus): EndFields {
   return defined({ exitCode, signal, takenPort });
 }
 
-/** The state of a lost task: `refined` for frameworks with PARTITION_AWARE, TASK_LOST for others. */
+/**
+ * The state to report for a lost task. PARTITION_AWARE frameworks get the precise state `refined`; other frameworks get
+ * TASK_LOST.
+ */
 export function lossState(framework: Framework, refined: TaskState): TaskState {
   return framework.capabilities.has('PARTITION_AWARE') ? refined : 'TASK_LOST';
 }
 
-/** Rejects a task that was never launched: sends the status and counts it. */
+/** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */
 export function refuseTask(
   state: MasterState,
   framework: Framework,

@@ -1,7 +1,7 @@
 /**
- * To save overhead, one task can run several indices of a job array in sequence (src/protocol/messages/ranges.ts). Task
- * lists and the history still show one virtual task for each index, with the real task as its executor. This module
- * creates those virtual tasks.
+ * To save overhead, one task can run several indices of a job array in sequence (src/protocol/messages/ranges.ts).
+ * Users still see a separate task for each index, in task lists and in the history. This module creates those virtual
+ * tasks. A virtual task names the real task as its executor.
  */
 import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
@@ -47,8 +47,8 @@ export function indicesOf(task: Task): Task[] {
 }
 
 /**
- * For a task that runs several array indices, returns a virtual task for its latest index. Other tasks are returned as
- * they are.
+ * If the task runs several indices of a job array, returns the latest index as a separate (virtual) task. Otherwise
+ * returns the task unchanged.
  */
 export function runningIndexOf(task: Task): Task {
   return mayBeRange(task) ? indicesOf(task).at(-1)! : task;
@@ -69,9 +69,9 @@ export function latestIndices(tasks: readonly Task[], count: number): Task[] {
 }
 
 /**
- * Translates a task id that users see into the id of the real task. One real task can run several indices of a job
- * array, each of which is listed under its own id. Only the id of the running index is translated; any other id is
- * returned unchanged.
+ * Translates a user-visible task id into the id of the real task. The two differ when one task runs several indices of
+ * a job array, because users see a separate id for each index. Only the id of the running index is translated; any
+ * other id is returned unchanged.
  */
 export function taskIdOfIndex({ tasks }: Framework, id: TaskId): TaskId {
   const task = tasks.get(rangeTaskOf(id) ?? id);

@@ -1,7 +1,7 @@
 /**
- * RECONCILE: sends the latest state of tasks, without uuid. There is no response while the state is not settled: the
- * agent has not reregistered after a failover or disconnect, or a transition of the agent is being written to the
- * registry.
+ * Handles RECONCILE by sending the latest state of each task. The replies have no uuid, so they need no
+ * acknowledgement. The master does not reply about an unknown task while its agent has yet to reregister after a
+ * failover or disconnect, or while a change of the agent's state is being written to the registry.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
@@ -32,7 +32,10 @@ export function reconcile(
   }
 }
 
-/** Repeats TASK_STARTING and TASK_RUNNING for frameworks that do not acknowledge these, and so may have missed them. */
+/**
+ * Resends TASK_STARTING and TASK_RUNNING. Some frameworks opt out of acknowledging these updates, so they get no
+ * retries and may have missed an update.
+ */
 export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects: MasterEffect[]): void {
   for (const task of tasks) {
     if (task.framework.link === null || !isStart(forwardedState(task))) continue;
@@ -83,8 +86,8 @@ function detailOfUnknown(
 }
 
 /**
- * Whether the master cannot yet be sure about the agent's tasks: the agent has not reregistered, or a change of its
- * state is being stored. Without an agent id, this is true if any agent is recovered or changing its state.
+ * Whether the state of an agent's tasks is uncertain, because the agent has yet to reregister or its registry entry is
+ * being updated. If `id` is undefined, checks whether any agent is still missing after a failover or is being updated.
  */
 function isInTransition(state: MasterState, id: AgentId | undefined): boolean {
   if (id === undefined) return state.recoveredAgents.size > 0 || state.transitions.size > 0;

@@ -1,10 +1,10 @@
 /**
- * Forwards status updates from agents to frameworks, and acknowledgements back. The master does not resend: agents do
- * until the acknowledgement. A task is removed when its terminal status is acknowledged.
+ * Forwards status updates from agents to frameworks, and acknowledgements back. The master never retries, since agents
+ * resend each update until it is acknowledged. A task is removed when its terminal status is acknowledged.
  *
- * Both messages may be batched (src/protocol/codec/columns.ts): the first message carries lists (**columns**) with the
- * task id, uuid and time of each further message (**message row**). A batch has the same effect as its single messages,
- * and is forwarded as a batch; test/master/columns.test.ts compares the two.
+ * Updates and acknowledgements may be batched (src/protocol/codec/columns.ts). A batch is one full message, plus lists
+ * (**columns**) with the task id, uuid and time of each further message (**message row**). A batch is forwarded as a
+ * batch, and has the same effect as sending its messages one by one. test/master/columns.test.ts checks that.
  */
 import { addColumns, type Columns, intoRows, statusAt, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -57,8 +57,8 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
 }
 
 /**
- * Finds the task of one message in a batch. Batches are mostly in launch order, so `expected`, the next task in the
- * agent's list, is tried first. That saves a lookup.
+ * Finds the task for a message in a batch. Batches are mostly in launch order, so the task is usually the next in the
+ * agent's list (`expected`). Trying that task first saves a lookup.
  */
 function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
   return expected?.framework === framework && expected.id === taskId ? expected : findTask(agent, framework, taskId);
@@ -97,8 +97,8 @@ export function statusUpdate(
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
   if (task !== undefined && status.uuid !== undefined) {
-    // Record the status even if the framework is disconnected. A reconciliation reports the recorded state, and so
-    // never skips ahead of the updates that the agent has yet to deliver.
+    // Record the status even if the framework is disconnected. Reconciliation must report this state: the task's latest
+    // state may be ahead of updates that the framework has yet to receive.
     awaitAcknowledgement(task, status.state, status.uuid);
   } else if (task !== undefined && isStart(status.state)) task.updateState = status.state;
   if (isForwarded) toFramework(framework, addColumns({ type: 'UPDATE', status }, more), effects);
@@ -123,8 +123,8 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
 }
 
 /**
- * Applies all status updates of a batch except the first. For speed, consecutive equal tasks are counted together, and
- * share one list of statuses if their timestamps are equal too.
+ * Applies all status updates of a batch except the first. For speed, counters are updated once for each sequence of
+ * equal tasks. Tasks with the same status history and timestamp also share one array of statuses.
  */
 function updateRows(
   state: MasterState,
@@ -157,9 +157,9 @@ function updateRows(
     }
     run.count++;
 
-    // Preemption tracks when tasks start and checkpoint, so show it the update. The statuses of a batch are alike, so
-    // the first is passed for every task. The result can be ignored: `observeStatus` changes only TASK_KILLED, which
-    // never gets here.
+    // Record the task's start time, which determines how much work a preemption would lose. The statuses of a batch are
+    // alike, so the first status stands in for the others. The return value can be ignored: `observeStatus` rewrites
+    // only TASK_KILLED statuses, which never take this path.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -194,7 +194,7 @@ export function acknowledge(
     return;
   }
   let expected = first?.nextOnAgent ?? null;
-  /** The positions in the batch of the acknowledgements that are not forwarded; the call itself is at position 0. */
+  /** The batch positions of acknowledgements that must not be forwarded. The first in the batch is at 0. */
   let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
     const row = findRow(agent, framework, taskIds[i]!, expected);
@@ -222,7 +222,8 @@ function takeAcknowledgement(
   const { plain } = state.counters;
   if (task !== undefined) {
     if (task.updateState === null || !hasUpdateUuid(task)) {
-      // This master has not forwarded the update; the agent will resend it.
+      // This master has not forwarded the update, though a previous leader may have. Dropping the acknowledgement is
+      // safe, because the agent will resend the update.
       plain.invalid_status_update_acknowledgements++;
       warn(effects, 'ignoring acknowledgement of an update not sent by this master', { task: task.id });
       return false;
@@ -234,8 +235,8 @@ function takeAcknowledgement(
 }
 
 /**
- * Marks a TASK_KILLED status as caused by a drain, if it was (even if the drain was cancelled since). If the drain also
- * marks the agent gone, the state may become TASK_GONE_BY_OPERATOR.
+ * Sets REASON_AGENT_DRAINING on a TASK_KILLED status if a drain killed the task, even if the drain has since been
+ * cancelled. If the drain also marks the agent as gone, the state may become TASK_GONE_BY_OPERATOR.
  */
 function drainedStatus(state: MasterState, agent: Agent, task: Task, status: TaskStatus): TaskStatus {
   const draining = state.draining.get(agent.id);

@@ -25,7 +25,7 @@ const MAX_STATUSES = 64;
 
 export { hasReleasedResources };
 
-/** The description of a launched or reported task. */
+/** Describes a task that a framework has launched or an agent has reported. */
 export type TaskSource = Pick<TaskInfo, 'name' | 'taskId'> & TaskExtras;
 
 export interface TaskPlacement {
@@ -37,7 +37,7 @@ export interface TaskPlacement {
   readonly user: string | undefined;
 }
 
-/** Keeps only the fields that views show: the task's data would keep whole network buffers in memory. */
+/** Keeps only the fields that the API shows. Keeping the task's `data` would pin a whole network buffer in memory. */
 function extrasOf(source: TaskSource): TaskExtras {
   const { labels, discovery, container, healthCheck, killPolicy, limits } = source;
   if (
@@ -57,8 +57,8 @@ const NO_EXTRAS: TaskExtras = Object.freeze({});
 const NO_STATUSES: readonly RecordedStatus[] = [];
 
 /**
- * The resources of a task. If they equal those of the framework's previous task, that object is reused, with its cached
- * encoding. Resources with volumes are never reused: equal ones may differ in their path and mode.
+ * Converts a task's resources. If the framework's previous task had equal resources, returns the same object, so that
+ * its cached encoding is reused. Volumes are an exception, because `equals` ignores their path and mode.
  */
 export function resourcesOf(framework: Framework, { resources: list }: Pick<TaskInfo, 'resources'>): Resources {
   // This is usually a cache hit: the validation of the launch has just converted the same list.
@@ -112,12 +112,12 @@ function recordOf(
   };
 }
 
-/** Creates a task record from that of an equal task, without adding it to its framework or agent. */
+/** Creates a task record by copying `like`. The new task is not added to its framework or agent. */
 export function taskLike(like: Task, taskId: Task['id'], name: string): Task {
   return recordOf(taskId, name, like.extras, like, like.agent!, like.state, like.startedMs);
 }
 
-/** Adds a task (as TASK_STAGING when it is launched). */
+/** Adds a task to its framework and agent. For a newly launched task, `state` is TASK_STAGING. */
 export function addTask(master: MasterState, source: TaskSource, placement: TaskPlacement, state: TaskState): Task {
   const { framework, agent } = placement;
   const task = newTask(source, placement, state, master.nowMs);
@@ -163,8 +163,8 @@ export function recordedStatus(status: TaskStatus): RecordedStatus {
 }
 
 /**
- * Returns the list with a status appended, or replacing the last if the state is the same. It allocates arrays of the
- * exact size, because many ended tasks are kept, and `push` would reserve spare capacity.
+ * Returns a copy of the list with the new status at the end. If the previous status has the same state, it is replaced.
+ * This avoids `push`, whose spare array capacity would waste memory across the many ended tasks that are kept.
  */
 export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus): Task['statuses'] {
   const kept = statuses.at(-1)?.state === recorded.state ? statuses.length - 1 : statuses.length;
@@ -174,8 +174,8 @@ export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus)
 }
 
 /**
- * Updates the state of a task. `latestState` is the latest state known to the agent: if it is terminal, the resources
- * are released although earlier statuses are still being delivered.
+ * Updates the state of a task. `latestState` is the newest state known to the agent, and may be ahead of `status`. A
+ * terminal `latestState` releases the resources at once, even while earlier statuses are still being delivered.
  */
 export function updateTask(state: MasterState, task: Task, status: TaskStatus, latestState?: TaskState): void {
   const before = task.state;
@@ -197,8 +197,8 @@ export function setState(state: MasterState, task: Task, next: TaskState): void 
 }
 
 /**
- * Updates the counters after `count` tasks have changed from the state `before` to `next`, and releases their resources
- * if they have ended. All of them have the same agent, role and resources as `task`.
+ * Updates the counters after `count` tasks have moved from state `before` to state `next`. If the tasks have ended,
+ * also releases their resources. Every task has the same agent, role and resources as `task`.
  */
 export function countUpdates(
   state: MasterState,

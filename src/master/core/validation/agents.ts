@@ -13,7 +13,10 @@ export function validateRegisterAgent(message: MessageOf<'REGISTER_AGENT'>): Ref
   return validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
 }
 
-/** REREGISTER_AGENT: framework ids are unique; executors and tasks refer to reported frameworks. */
+/**
+ * Validates a REREGISTER_AGENT. Framework ids must be unique, and every executor and task must belong to a framework
+ * that the message lists.
+ */
 export function validateReregisterAgent(message: MessageOf<'REREGISTER_AGENT'>): Refusal {
   const refusal = validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
   if (refusal !== null) return refusal;
@@ -76,7 +79,7 @@ function validateTasks(
     if (task.agentId !== agentId) return `Task has an invalid SlaveID '${task.agentId}'`;
     if (!frameworks.has(task.frameworkId)) return `Task has an invalid FrameworkID '${task.frameworkId}'`;
     const { executorId } = task;
-    // Terminated tasks may have outlived their executor.
+    // Only a running task must have a known executor. The executor of a terminated task may already be gone.
     const hasExecutor = executorId !== undefined && task.state === 'TASK_RUNNING';
     if (hasExecutor && !executors.has(keyOf(task.frameworkId, executorId))) {
       return `Task has an invalid ExecutorID '${executorId}'`;

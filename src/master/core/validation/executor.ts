@@ -1,4 +1,4 @@
-/** Validates executors: ExecutorInfo itself, then its use by a framework on an agent. */
+/** Validates an ExecutorInfo, first on its own and then against its framework and agent. */
 import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo } from '../../../protocol/messages/task.js';
 import { validateId } from '../../../protocol/valid-id.js';
@@ -61,7 +61,7 @@ export function validateExecutor(executor: ExecutorInfo, context: ExecutorContex
   );
 }
 
-/** Limits the data of all executors on an agent, because a reregistering agent must report them in one message. */
+/** Limits the total size of executor `data` per agent. A reregistering agent must fit all that data in one message. */
 const MAX_DATA_BYTES = 12 * 2 ** 20;
 
 function validateData({ executorId, data }: ExecutorInfo, context: ExecutorContext): Refusal {

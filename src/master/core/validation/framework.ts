@@ -1,6 +1,6 @@
 /**
- * Validates frameworks: FrameworkInfo, suppressed roles and offer constraints. A rejection is an ERROR event, or status
- * 400 for UPDATE_FRAMEWORK.
+ * Validates a framework's FrameworkInfo, suppressed roles and offer constraints. The master reports a failure with an
+ * ERROR event, or with HTTP status 400 for UPDATE_FRAMEWORK.
  */
 import { hasCapability } from '../../../protocol/messages/framework-capabilities.js';
 import type { FrameworkInfo, OfferConstraintsMessage } from '../../../protocol/messages/framework.js';
@@ -62,7 +62,7 @@ function validateRoles(info: FrameworkInfo): Refusal {
   return null;
 }
 
-/** A new framework has no id or an empty one. */
+/** Accepts a missing or empty id, since a new framework has not been assigned an id yet. */
 function validateFrameworkId(id: string | undefined): Refusal {
   return id === undefined || id === '' ? null : validateId(id);
 }
@@ -95,7 +95,7 @@ export function validateInputAmount(value: number): Refusal {
   return value < 0 ? 'Negative values not supported' : null;
 }
 
-/** Validates FrameworkInfo and the master's rules, for SUBSCRIBE and UPDATE_FRAMEWORK. */
+/** Checks that a FrameworkInfo is valid and that the master's settings allow it (SUBSCRIBE, UPDATE_FRAMEWORK). */
 export function validateAdmission(info: FrameworkInfo, admission: Admission): Refusal {
   const refusal = validateFramework(info);
   if (refusal !== null) return refusal;

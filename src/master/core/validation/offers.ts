@@ -12,7 +12,7 @@ export interface OfferFacts {
 /** The properties of an inverse offer that validation reads. */
 export type InverseOfferFacts = Omit<OfferFacts, 'role'>;
 
-/** Validates the offers of an ACCEPT. `offer` returns the offers that are still valid. */
+/** Validates the offers of an ACCEPT. `offer` looks up an id, and returns undefined if the offer is no longer valid. */
 export function validateOffers(
   ids: readonly OfferId[],
   frameworkId: FrameworkId,
@@ -25,7 +25,7 @@ export function validateOffers(
   const role = found[0]!.role;
   const mismatch = found.findIndex((facts) => facts.role !== role);
   if (mismatch < 0) return validateOneAgent(ids, found);
-  // The missing quotation marks are also missing in Mesos.
+  // The closing quotes are left out on purpose, to match Mesos' message.
   const uses = `Offer ${ids[mismatch]!} uses role '${found[mismatch]!.role}`;
   return `Aggregated offers must be allocated to the same role. ${uses} but another is using role '${role}`;
 }

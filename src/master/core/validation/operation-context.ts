@@ -4,9 +4,9 @@ import type { Resources } from '../../../resources/resources.js';
 
 /** The context of operations on one agent. */
 export interface OperationContext {
-  /** The framework; absent for operators. */
+  /** The framework that requested the operation; absent if an operator did. */
   readonly frameworkInfo?: FrameworkInfo | undefined;
-  /** The role of the offers; absent for operators. */
+  /** The role of the accepted offers; absent if an operator requested the operation. */
   readonly allocationRole?: string | undefined;
   readonly principal?: string | undefined;
   readonly agentCapabilities: ReadonlySet<string>;

@@ -11,7 +11,10 @@ import { type ResourceList, validateResource, validateResourceList } from './res
 
 type Form = (operation: OperationMessage) => Refusal | undefined;
 
-/** The validator for the resources of each operation type. It returns undefined if the type's field is missing. */
+/**
+ * Maps each operation type to a validator for its resources. A validator returns undefined if the operation lacks the
+ * field for its type, such as `launch` for LAUNCH.
+ */
 const FORMS: Readonly<Record<OperationMessage['type'], Form>> = {
   UNKNOWN: () => 'Unknown offer operation',
   LAUNCH: ({ launch }) => launch && validateTasks(launch.taskInfos),

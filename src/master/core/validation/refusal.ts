@@ -1,7 +1,7 @@
 /**
- * The result type of validation, and shared formatting. Validators return null, or Mesos' exact text (1.11,
- * src/master/validation.cpp and src/common/validation.cpp), since frameworks may match on it. Numbers are formatted
- * like C++ streams, sets like Mesos' stringify.
+ * The result type of validators, and formatting helpers. A validator returns null or an error message. Frameworks may
+ * match on these messages, so they are identical to those of Mesos 1.11 (src/master/validation.cpp and
+ * src/common/validation.cpp). Numbers are formatted as by C++ streams, and sets as by Mesos' `stringify`.
  */
 import { MeteError } from '../../../base/errors.js';
 import { printBytes } from '../../../base/size.js';
@@ -37,7 +37,7 @@ function withoutZeros(text: string): string {
   return text.includes('.') ? text.replace(/\.?0+$/, '') : text;
 }
 
-/** Formats a scalar amount: rounded to thousandths, 15 digits. */
+/** Formats a scalar amount, rounded to thousandths, with at most 15 significant digits. */
 export function printAmount(value: number): string {
   return printDouble(Number.isFinite(value) ? Math.round(value * 1000) / 1000 : value, 15);
 }
@@ -48,7 +48,7 @@ export function printSet(items: Iterable<string>): string {
   return list.length === 0 ? '{  }' : `{ ${list.join(', ')} }`;
 }
 
-/** Formats megabytes in the largest unit without a fraction: `32MB`, `1GB`. */
+/** Formats megabytes in the largest unit that gives a whole number: `32MB`, `1GB`. */
 export function printMegabytes(megabytes: number): string {
   return printBytes(Math.floor(megabytes * 1024 * 1024));
 }

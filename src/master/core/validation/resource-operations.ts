@@ -1,6 +1,7 @@
 /**
- * Validates operations on reservations, volumes and disks when they are performed; their form is already validated
- * (operation-form.ts). Also used for operators, who have no framework and use unallocated resources.
+ * Validates operations on reservations, volumes and disks just before they are performed. operation-form.ts has already
+ * checked that they are well-formed. Operator requests are validated here too; they have no framework, and use
+ * unallocated resources.
  */
 import type { Resource } from '../../../protocol/messages/common.js';
 import { hasCapability } from '../../../protocol/messages/framework-capabilities.js';
@@ -177,8 +178,8 @@ export function validateCreate(volumes: readonly Resource[], context: OperationC
 }
 
 /**
- * Checks that new volumes have unique ids. This is stricter than Mesos, which overlooks a new shared volume that equals
- * an existing one.
+ * Checks that new volumes have unique ids. This is stricter than Mesos, which accepts an exact duplicate of an existing
+ * shared volume.
  */
 function validateNewPersistence(volumes: Resources, existing: Resources): Refusal {
   const refusal = validateUniquePersistence(volumes) ?? validateUniquePersistence(existing);

@@ -1,8 +1,7 @@
 /**
- * Validates resources in messages: a single resource (Mesos' Resources::validate), the list of a task, executor or
- * operation (resource::validate), and combinations of lists. Plain scalars, the common case, take a fast path.
- * Conversion to `Resources` may reject values that Mesos accepts but mete cannot represent; its reason then replaces
- * Mesos' text.
+ * Validates resources in messages: single resources (Mesos' Resources::validate), resource lists (resource::validate),
+ * and combinations of lists. Plain scalars, the common case, take a fast path. Mesos accepts some values that mete
+ * cannot represent. The conversion to `Resources` rejects those values with its own error message.
  */
 import { MeteError } from '../../../base/errors.js';
 import type { DiskInfo, Reservation, Resource } from '../../../protocol/messages/common.js';
@@ -113,7 +112,7 @@ function validateLayers(layers: readonly Reservation[]): Refusal {
   return null;
 }
 
-/** The deprecated fields `role` and `reservation` must agree with the only element of `reservations`. */
+/** If a resource has exactly one reservation, the deprecated fields `role` and `reservation` must agree with it. */
 function validateOlderForm(role: string | undefined, older: Resource['reservation'], layer: Reservation): Refusal {
   const wrong = 'Invalid resource format: ';
   const only = "if the single reservation in 'Resource.reservations' is";
@@ -154,8 +153,8 @@ export function validateResourceList(resources: ResourceList): Refusal {
 }
 
 /**
- * Validates the resources of a task, executor or operation. Error messages show `allocatedTo` as the role of resources
- * that name none.
+ * Validates the resources of a task, executor or operation. If a resource has no allocation role, error messages show
+ * `allocatedTo` instead.
  */
 export function validateUsedResources(resources: ResourceList, allocatedTo?: string): Refusal {
   if (resources === undefined) return null;
@@ -263,7 +262,7 @@ export function validateUniquePersistence(resources: Resources): Refusal {
   return null;
 }
 
-/** A resource name must not be both revocable and non-revocable. */
+/** Rejects a mix of revocable and non-revocable resources with the same name. */
 export function validateRevocable(resources: Resources): Refusal {
   const { lots } = resources;
   if (!lots.some(isRevocable)) return null;
@@ -280,8 +279,8 @@ function isRevocable(lot: Lot): boolean {
 }
 
 /**
- * Whether two of the resource sets contain the same port, set item or shared volume. Adding the sets merges such
- * duplicates, so the sum then has fewer items than the sets have separately.
+ * Whether a port, set item or shared volume occurs in more than one of the `parts`. Addition merges such duplicates, so
+ * an overlap makes the sum smaller than the parts counted separately.
  */
 export function overlap(parts: readonly Resources[]): boolean {
   const counted = parts.reduce((sum, part) => sum + countUndivided(part), 0);
@@ -290,8 +289,8 @@ export function overlap(parts: readonly Resources[]): boolean {
 }
 
 /**
- * Sums the resources that do not double when they are added twice: the numbers in ranges (such as ports), the items of
- * sets, and the sizes of shared volumes. `overlap` uses the sum to detect duplicates.
+ * Adds up the number of values in ranges (such as ports), the number of set items, and the sizes of shared volumes.
+ * Duplicates of these resources merge when added, so `overlap` can detect them by a drop in this total.
  */
 function countUndivided({ lots }: Resources): number {
   let count = 0;
@@ -316,9 +315,7 @@ export function isRefined(resource: Resource): boolean {
   return (resource.reservations?.length ?? 0) > 1;
 }
 
-/**
- * Cache of the last two conversions: the lists of a task and its executor are converted several times in succession.
- */
+/** Caches the last two conversions, since a launch repeatedly converts the resources of a task and its executor. */
 const recent: { list: ResourceList; value: Resources }[] = [
   { list: undefined, value: Resources.EMPTY },
   { list: undefined, value: Resources.EMPTY },

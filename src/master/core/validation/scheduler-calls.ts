@@ -1,6 +1,6 @@
 /**
- * Validates what the schema of scheduler calls does not cover. Required fields of v1 calls are checked when they are
- * parsed (protocol/v1/forms.ts).
+ * Checks scheduler calls against the rules that their schema does not cover. The parser has already checked the
+ * required fields of v1 calls (protocol/v1/forms.ts).
  */
 import type { SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';

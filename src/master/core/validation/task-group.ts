@@ -143,7 +143,7 @@ function validateTotal(
 
 function validateExecutorCommand({ executorId, command }: ExecutorInfo): Refusal {
   const refusal = command === undefined ? null : validateCommand(command);
-  // The missing space is also missing in Mesos.
+  // The space before "contains" is left out on purpose, to match Mesos' message.
   return refusal === null ? null : `Executor '${executorId}'contains an invalid command: ${refusal}`;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Validates tasks of LAUNCH operations, in Mesos' order; the first failure is reported. `validateTaskInfo`, shared with
- * task groups, checks id, agent, times, checks, resources, command, container and limits. Then follow the executor, the
- * combined resources, and fields that only task groups may use.
+ * Validates the tasks of a LAUNCH in the same order as Mesos, and reports the first failure. `validateTaskInfo` runs
+ * first, and is also used for task groups. It covers the task's id, agent, durations, checks, resources, command,
+ * container and limits. Later steps cover the executor, the combined resources, and fields that are only for task
+ * groups.
  */
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import { hasOwnCgroups } from '../../../protocol/messages/container.js';
@@ -70,7 +71,7 @@ export function validateTask(task: TaskInfo, context: TaskContext, available: Re
   return "Only tasks in a task group may have 'share_cgroups' set to 'false'";
 }
 
-/** Validates a task without its executor. */
+/** Validates the fields of a task. Its executor is validated separately. */
 export function validateTaskInfo(task: TaskInfo, context: TaskContext): Refusal {
   return (
     validateId(task.taskId) ??
@@ -177,7 +178,7 @@ function validateTaskExecutor(task: TaskInfo, context: TaskContext, available: R
   return validateTogether(task, executor, context) ?? validateTotal(task, executor, context, available);
 }
 
-/** Additional rules for the executor of a single task. */
+/** Checks the extra rules for an executor whose task is not part of a task group. */
 function validateOwnExecutor(executor: ExecutorInfo, allocationRole: string): Refusal {
   const { type, command, container, resources } = executor;
   if (type !== undefined && type !== 'CUSTOM') return "'ExecutorInfo.type' must be 'CUSTOM'";

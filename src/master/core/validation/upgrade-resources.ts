@@ -12,7 +12,7 @@ import { validateReservations } from './resources.js';
 /** Converts a value; returns the same value if there is nothing to convert. */
 type Upgrade = (value: unknown) => unknown;
 
-/** Converts all resources of an operation, also those of its tasks and executors. */
+/** Converts an operation's resources to the current reservation format, including task and executor resources. */
 export function upgradeOperation(operation: OperationMessage): OperationMessage {
   return upgrade(operation) as OperationMessage;
 }

@@ -49,7 +49,7 @@ function viewAbsent(info: AgentInfo): Sparse<AwaitedAgentJson> {
   };
 }
 
-/** The deactivation, drain state and volumes of an agent that is not registered. */
+/** Reports on an agent that is not currently registered: whether it is deactivated or draining, and its volumes. */
 function viewRecord(
   state: MasterState,
   id: AgentId,
@@ -168,8 +168,8 @@ function selected<T>(agents: Iterable<T>, { id, text, limit }: AgentSearch, of: 
 }
 
 /**
- * Prints the unreachable agents as JSON. Hostname and resources may be missing for an agent that a master before 0.4.0
- * marked unreachable.
+ * Prints the unreachable agents as JSON. An agent may lack its hostname and resources if it was marked unreachable by a
+ * master older than 0.4.0.
  */
 export function printUnreachable(state: MasterState, search: AgentSearch = {}, visibility: Visibility = null): Pieces {
   const { unreachableAgents, unreachableInfos } = state;
@@ -203,7 +203,7 @@ export function printAgents(
   };
 }
 
-/** The lists of `/slaves`. */
+/** Prints the lists of agents for the `/slaves` endpoint. */
 export function printAgentLists(
   state: MasterState,
   search: AgentSearch,

@@ -1,4 +1,4 @@
-/** Stated demand in /state, /frameworks and the overview. */
+/** Shows the resource requests of frameworks (their stated demand) in /state, /frameworks and /overview. */
 import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
 import type { PlannedStartView } from '../../../allocator/scheduler/views/view.js';
@@ -9,8 +9,8 @@ import type { Framework, MasterState } from '../state.js';
 import { seconds } from './json.js';
 
 /**
- * A framework's stated demand, by role; empty if it has stated none. If the framework has a queue, `id` restricts the
- * result to the request with that id.
+ * Returns a framework's resource requests (its stated demand), by role. If the requests are in a job queue, `id`
+ * selects a single request.
  */
 export function demandOf(
   { allocator, frameworks }: MasterState,

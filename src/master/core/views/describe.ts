@@ -37,7 +37,7 @@ export function pidOf(agent: Agent): string {
   return `slave(1)@${hostPort(agent.ip, agent.info.port ?? 5051)}`;
 }
 
-/** The name of an agent in Mesos' texts. */
+/** Formats an agent's id and address as they appear in Mesos' messages. */
 export function nameOf(agent: Agent): string {
   return `${agent.id} at ${pidOf(agent)} (${agent.info.hostname})`;
 }

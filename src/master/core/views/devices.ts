@@ -1,4 +1,4 @@
-/** The devices of an agent in JSON, with the tasks that have them. */
+/** Lists an agent's devices as JSON, with the task that uses each device. */
 import type { DeviceJson } from '../../../protocol/master-responses.js';
 import type { DeviceReport } from '../../../protocol/messages/agent.js';
 import type { Agent, MasterState } from '../state.js';

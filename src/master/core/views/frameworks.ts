@@ -80,10 +80,7 @@ export function frameworkFields(framework: Framework): FrameworkFields {
   };
 }
 
-/**
- * Prints a framework as JSON, in chunks. Which tasks, offers and executors are listed is decided at the time of the
- * call.
- */
+/** Prints a framework as JSON, in chunks. Its lists of tasks, offers and executors are fixed at call time. */
 export function printFramework(
   state: MasterState,
   framework: Framework,

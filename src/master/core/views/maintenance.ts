@@ -6,7 +6,10 @@ import type { MasterState } from '../state.js';
 
 type Statuses = ClusterStatus['drainingMachines'][number]['statuses'];
 
-/** The maintenance status. The times of responses to inverse offers are not stored, so the current time is shown. */
+/**
+ * Builds the maintenance status. The master does not record when a framework answered an inverse offer, so each answer
+ * shows the current time.
+ */
 export function viewClusterStatus(state: MasterState): ClusterStatus {
   const { maintenance, nowMs } = state;
   const responses = state.allocator.inverseOfferStatuses();

@@ -1,4 +1,4 @@
-/** Caches results by the value of resources. Most agents have equal resources, which are then formatted only once. */
+/** Memoizes functions of resources, comparing by value. Most agents have equal resources, so hits are common. */
 import type { Resources } from '../../../resources/resources.js';
 
 /** The cache is cleared when it reaches this size. */

@@ -15,9 +15,11 @@ import { waitingMetrics } from './why/waiting-metrics.js';
 const RESOURCE_NAMES = ['cpus', 'gpus', 'mem', 'disk'] as const;
 
 /**
- * Metrics that dashboards expect but that are always 0. There is no event queue in front of the core. Unreachable
- * agents are not shut down (Mesos keeps these metrics, but does not count either). Connections are authenticated before
- * the master gets their messages. Responses are not cached.
+ * Mesos dashboards expect these metrics, but they are always 0 in mete:
+ * - The master has no event queue.
+ * - Unreachable agents are not shut down. Mesos never increments the shutdown counters either.
+ * - Connections are authenticated before their messages reach the master.
+ * - HTTP responses are not cached.
  */
 const ALWAYS_ZERO = [
   'event_queue_messages',
@@ -34,8 +36,8 @@ type Metrics = Record<string, number>;
 type Amounts = ReadonlyMap<string, number>;
 
 /**
- * All metrics in groups with distinct names: the cluster, then each framework. Groups are computed one by one, so the
- * caller can pause between them. `atMs` is the current time.
+ * Yields all metrics in groups, so that the caller can pause in between. The cluster's metrics come first, then each
+ * framework's. No metric appears in two groups. `atMs` is the current time.
  */
 export function* viewMetrics(state: MasterState, atMs: number): Generator<Metrics> {
   const frameworks = [...state.frameworks.values()];

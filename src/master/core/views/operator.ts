@@ -32,7 +32,7 @@ import { type Pieces, printItems, printNested, printWithLists } from './print.js
 import { type Visibility, visibleAgent, visibleFramework, visibleItems, visibleResources } from './visibility.js';
 import { disjointOffersOf } from '../offers/offer-table.js';
 
-/** One list of a message. */
+/** A list field of an operator API message. */
 export interface ViewList {
   /** Name of the field, and its name in v1 JSON. */
   readonly name: string;
@@ -48,9 +48,10 @@ export interface ViewList {
   describe(from: number, to: number): object[];
   /**
    * Returns the long lists nested in an item, such as a framework's offers, so that they can be serialized in chunks
-   * too. The field is null if items have no such lists.
+   * too. `inside` is null if items have no such lists.
    *
-   * REQUIRES, if it is set: `batch` is 1, and the nested lists are the item's first protobuf fields, in order.
+   * REQUIRES: unless `inside` is null, `batch` is 1 and the nested lists are the item's first protobuf fields, in
+   * order.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }
@@ -87,7 +88,7 @@ function listOf<T, S extends Schema>(
   };
 }
 
-/** A list of frameworks. Their offers are serialized in chunks, since there may be one for each agent. */
+/** Builds a list of frameworks. A framework may hold an offer for every agent, so offers are serialized in chunks. */
 function listOfFrameworks(
   state: MasterState,
   name: string,

@@ -77,8 +77,8 @@ export function printOverview(
   const active = visibleItems(visibility, 'framework', state.frameworks.values());
   const completed = visibleItems(visibility, 'framework', state.completedFrameworks.values());
   const counts = countsOf([...active, ...completed]);
-  // Prefer the cluster-wide counters of ended tasks, which include frameworks that are no longer listed. They cannot be
-  // filtered by ACLs, so use them only if the viewer may see everything.
+  // Prefer the cluster-wide counters of ended tasks, because they also cover frameworks that are no longer listed. ACLs
+  // cannot filter these counters, so use them only if the viewer may see everything.
   if (visibility === null) for (const taskState of TERMINAL_STATES) counts[taskState] = state.counters.ended[taskState];
   const silent = [...state.agents.values()].filter(isOutOfContact).length;
   const full = [...state.agents.values()].filter(({ hasDiskPressure }) => hasDiskPressure).length;

@@ -1,12 +1,12 @@
 /**
- * Serializes large views to JSON in chunks, so that the sender can pause between them. Which items a list has is fixed
+ * Serializes large views to JSON in chunks, so that the sender can pause between chunks. A list's membership is fixed
  * at the time of the call, but each item's state is read only when its chunk is produced.
  */
 
 /** The JSON text of a list, in chunks, without the enclosing brackets. */
 export type Pieces = Iterable<string>;
 
-/** The fields of a view, without its braces. */
+/** Serializes an object to JSON without the enclosing braces. */
 export function printInside(view: object): string {
   return JSON.stringify(view).slice(1, -1);
 }
@@ -25,7 +25,7 @@ export function* printItems<T>(items: readonly T[], print: (item: T) => string):
   }
 }
 
-/** Prints a comma-separated list of items that are chunked themselves. */
+/** Prints a comma-separated list in which each item consists of several chunks. */
 export function* printNested(items: readonly Pieces[]): Generator<string> {
   let separator = '';
   for (const item of items) {

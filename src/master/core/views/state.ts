@@ -12,7 +12,7 @@ import { type Visibility, visibleItems } from './visibility.js';
 /** Mesos' build information; empty here. */
 export const BUILD = { build_date: '', build_time: 0, build_user: '' } as const;
 
-/** /state without its lists. Times are in seconds. */
+/** The fields of /state other than the lists of agents and frameworks. Times are in seconds. */
 function stateFields(state: MasterState, visibility: Visibility): JsonObject {
   const showsFlags = visibility === null || visibility.flags;
   const { masterInfo, startMs, cluster, flags } = state.settings;

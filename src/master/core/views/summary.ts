@@ -49,7 +49,7 @@ function tallyOf<K>(tallies: Map<K, Tally>, key: K): Tally {
 /** How many tasks are counted before the generator yields. */
 const TASKS_PER_PAUSE = 4096;
 
-/** /state-summary in chunks. Tasks are counted at the time of the request. */
+/** Prints the response of /state-summary in chunks. Tasks are recounted for each request. */
 export function* printSummary(state: MasterState, visibility: Visibility = null): Generator<string> {
   const byAgent = new Map<string, Tally>();
   const byFramework = new Map<Framework, Tally>();
@@ -63,8 +63,8 @@ export function* printSummary(state: MasterState, visibility: Visibility = null)
       own.add(task);
       ofAgent.add(task);
 
-      // List each framework only once for an agent. Its tasks are visited consecutively, so checking the last id is
-      // enough.
+      // List each framework only once per agent. The loop visits a framework's tasks consecutively, so a duplicate can
+      // only be the last entry.
       if (ofAgent.others.at(-1) !== framework.id) {
         ofAgent.others.push(framework.id);
         own.others.push(task.agentId);

@@ -1,6 +1,6 @@
 /**
- * /tasks/active, /tasks/unreachable, /tasks/completed: the latest tasks that match a search, with framework names and
- * agent addresses, and their total number. Not part of Mesos; used by the web UI.
+ * Serves /tasks/active, /tasks/unreachable and /tasks/completed for the web UI; Mesos has no such endpoints. A response
+ * has the number of tasks that match a search, and the latest matches with their framework names and agent addresses.
  */
 import { hostPort } from '../../../base/host-port.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
@@ -28,8 +28,8 @@ function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task
 }
 
 /**
- * The completed tasks of a framework. If a task that runs several array indices is still running, the indices that have
- * already succeeded are included as virtual tasks.
+ * Returns the completed tasks of a framework. One task can run several indices of a job array in sequence. While such a
+ * task is running, each index that has succeeded is listed as a completed task of its own.
  */
 function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
   if (info.runsJobs !== true) return completedTasks.toArray();

@@ -66,7 +66,7 @@ export function* printTasks(
   yield endOfTasks(state);
 }
 
-/** Closes the JSON of a task list. After a failover it adds the number of agents whose tasks are still missing. */
+/** Ends the JSON of a task list. After a failover, also says how many agents have yet to report their tasks. */
 export function endOfTasks({ recoveredAgents }: MasterState): string {
   return recoveredAgents.size === 0 ? ']}' : `],"awaited_agents":${recoveredAgents.size}}`;
 }
@@ -81,8 +81,8 @@ interface Keyed {
 const RUN_LENGTH = 4096;
 
 /**
- * Sorts tasks by the time of a status, and returns the first `count`. `status` selects each task's first status (0) or
- * its last (-1); tasks without one count as the latest. `sign` is 1 for ascending order, -1 for descending. This merge
+ * Sorts tasks by status time, and returns the first `count` tasks. `status` selects each task's first (0) or last (-1)
+ * status. A task with no status counts as the newest. `sign` is 1 for ascending order, -1 for descending. This merge
  * sort yields an empty chunk after each step, so that the caller can pause.
  */
 export function* firstOf(
@@ -108,7 +108,7 @@ export function* firstOf(
   return (runs[0] ?? []).map(({ task }) => task);
 }
 
-/** Merges two sorted runs, limited to `count`; stable. */
+/** Merges two sorted lists, and returns the first `count` items. The merge is stable. */
 function* merge(a: readonly Keyed[], b: readonly Keyed[], count: number): Generator<string, Keyed[]> {
   const size = Math.min(count, a.length + b.length);
   const merged: Keyed[] = [];

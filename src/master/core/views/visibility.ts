@@ -1,7 +1,7 @@
 /**
- * Decides what a principal may see in views. Frameworks, tasks and executors are authorized by their user, reserved
- * resources by their role, and the master's flags as a whole. Without ACLs the `Visibility` is null: everything is
- * visible, at no extra cost. The behaviour is that of `ObjectApprovers` in Mesos' read-only handlers and subscribers.
+ * Decides what a principal may see, like Mesos' `ObjectApprovers` in read-only endpoints and event streams. Access to a
+ * framework, task or executor depends on its Unix user. Access to reserved resources depends on their role. The
+ * master's flags are either all visible or all hidden. Without ACLs, `Visibility` is null and all checks are skipped.
  */
 import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
 import { mayReadJobs, mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';
@@ -68,7 +68,7 @@ export function isOperationVisible(visibility: Visibility, operation: OperationM
   return visibleResources(visibility, all).length === all.length;
 }
 
-/** Removes from an agent's description the resources that are reserved for roles which the viewer may not see. */
+/** Filters an agent's description, omitting the reservations of roles that the viewer may not see. */
 export function visibleAgent(visibility: Visibility, agent: OperatorAgent): OperatorAgent {
   if (visibility === null) return agent;
   const { agentInfo, totalResources = [], allocatedResources = [], offeredResources = [] } = agent;
@@ -91,7 +91,7 @@ export function visibleFramework(visibility: Visibility, framework: OperatorFram
   };
 }
 
-/** An event as a subscriber may see it; null if it is not visible. */
+/** Removes the parts of an event that a subscriber may not see. Returns null if the whole event is hidden. */
 export function visibleEvent(state: MasterState, visibility: Approvals, event: OperatorEvent): OperatorEvent | null {
   switch (event.type) {
     case 'TASK_ADDED':

@@ -1,13 +1,11 @@
-/**
- * Finds the frameworks that delay a waiting framework, because they are offered free resources first and decline them.
- */
+/** Finds "decliners": frameworks that get offers ahead of a waiting framework, only to decline them. */
 import { counted } from '../../../../base/counted.js';
 import type { Framework, MasterState } from '../../state.js';
 import { nameOf, namesText, type TextContext } from './text.js';
 
 /**
- * Only frameworks that have declined an offer within this time are reported. A framework that declined earlier has long
- * offer filters, so it gets no offers and delays nobody.
+ * A framework is reported only if it has declined an offer within this time. A longer gap suggests that its offer
+ * filters are blocking new offers, so the framework delays nobody.
  */
 const RECENT_MS = 30_000;
 
@@ -24,7 +22,8 @@ export function declinersText(
   const before = state.allocator.precedence(framework.id, role);
   const roles = new Set(before.roles.map((one) => one.role));
   const ids = new Set(before.frameworks.map((one) => one.frameworkId));
-  // A framework without tasks has the smallest share. So it precedes any framework with tasks, and any job.
+  // A framework without tasks has the smallest share, so it is served before jobs and before frameworks that have
+  // tasks.
   const comesFirst = (other: Framework): boolean =>
     ids.has(other.id) ||
     [...other.roles].some((name) => roles.has(name)) ||

@@ -1,4 +1,4 @@
-/** What a framework waits for according to its stated demand. */
+/** Explains a framework's wait from its stated demand: the resource requests that it has sent to the master. */
 import { labelOf } from '../../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../../allocator/model.js';
 import type { Quantities } from '../../../../resources/quantities.js';
@@ -9,7 +9,7 @@ import { cutName, forTime } from './text.js';
 import { openOffersOf } from '../../offers/offer-table.js';
 
 export interface StatedNeed {
-  /** What a task of the first waiting request needs. */
+  /** The resources for one task of the request that is being explained. */
   readonly need: Quantities;
   /** Why no agent could run the request's tasks even if the cluster were idle; null if some agent could. */
   readonly impossible: string | null;
@@ -22,8 +22,8 @@ function waitingIn(requests: readonly DemandState[]): DemandState | undefined {
 }
 
 /**
- * Picks the waiting request to explain, and returns what it needs. That is the request named by `label`, or else a
- * request that no agent could ever meet, or else the first. Returns null if no request waits in these roles.
+ * Picks a waiting request to explain, and returns its resource needs. Prefers the request named by `label`, then a
+ * request that no agent could ever satisfy, then the first request. Returns null if no request waits in these roles.
  */
 export function statedNeed(
   state: MasterState,
@@ -58,7 +58,7 @@ export function statedNeed(
   return first;
 }
 
-/** The devices that a launched task waits for on its agent, such as GPUs of its model; null if it waits for none. */
+/** Describes the devices, such as GPUs, that a staging task is waiting for; null if it is not waiting for devices. */
 export function awaitedDevices({ id, state, agent, resources }: Task): string | null {
   if (state !== 'TASK_STAGING') return null;
   const devices = agent?.devices ?? [];

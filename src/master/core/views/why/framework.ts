@@ -44,7 +44,7 @@ export interface WhyContext {
   readonly requestRole?: string | undefined;
 }
 
-/** Offers and subscriptions younger than this are described as "just now". */
+/** An offer or subscription is described as "just now" until it reaches this age. */
 const JUST_NOW_MS = 2_000;
 
 /** The generic reasons that `mete why` omits if the scheduler gives a more precise reason why a job waits. */
@@ -108,8 +108,8 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // A gang can require agents with the same value of an attribute, such as `rack` (`near`). Agents without that
-  // attribute would be reported as "excluded by constraints", although the user set no constraint. So prefer the
+  // A gang can use `near` to require that its agents share the value of an attribute, such as `rack`. Agents without
+  // that attribute would be reported as "excluded by constraints", although the user set no constraint. Prefer the
   // message in `impossible`, which names the attribute.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
@@ -125,8 +125,8 @@ export function* explainFramework(
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
-  // If the scheduler has said why the job waits, hide the generic reasons from the allocation cycle, which does not
-  // know the scheduler's rules.
+  // If the job scheduler has given a specific cause, hide the generic reasons. They come from the code that makes
+  // offers, which does not know the rules of the job queue.
   const shown = obstacles.filter(({ reason }) => cause === null || !QUEUE_OBSTACLES.has(reason));
   const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
   if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
@@ -149,8 +149,8 @@ export function* explainFramework(
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   const planned = plan ?? untimedPlanOf(context, framework, waiting);
   const isPlanned = plan !== null || planned?.promised === true;
-  // A forecast predicts when the framework's next task starts, from whichever request. So show it for a named request
-  // only if no other request waits.
+  // A forecast predicts the framework's next task start, and that task may belong to any request. If the user asks
+  // about a specific request, show the forecast only when no other request is waiting.
   const hasForecast =
     !isPlanned && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
   const when = hasForecast
@@ -185,8 +185,8 @@ function isNoConstraint({ reason }: Obstacle): boolean {
 }
 
 /**
- * Forecasts when the framework's next task starts, unless it already has an unanswered offer. `doubt` is a reason why
- * free resources might not help, such as failing tasks. If it is set, it is shown instead of an estimated time.
+ * Forecasts when the framework's next task will start. A framework with an unanswered offer gets no forecast. `doubt`
+ * says why an estimate would be unreliable, for example because tasks keep failing, and is shown instead of the time.
  */
 function* forecastOf(
   { state, nowMs }: WhyContext,
@@ -198,7 +198,8 @@ function* forecastOf(
   hasDecliners: boolean,
 ): Generator<'', Pick<ExplanationJson, 'forecast'>> {
   if (obstacles.some(({ reason }) => reason === 'unanswered')) return {};
-  // No forecast is needed: the lines about preemption already say when the victims end.
+  // Skip the forecast if tasks are being preempted for this framework. The explanation already says when those tasks
+  // will end.
   if (isPreempting(state, framework, roles)) return {};
   const forecast = yield* forecastWait(state, { framework, roles, nowMs, refusedUntil });
   // Do not say "never" after a failover: a suitable agent may still reregister.
@@ -206,8 +207,8 @@ function* forecastOf(
 
   if (forecast === null) return {};
 
-  // The forecast treats offered resources as free. If other frameworks sit on such offers, do not predict an immediate
-  // start.
+  // The forecast counts resources as free even while they are offered to other frameworks. If those frameworks are slow
+  // to answer, do not predict an immediate start.
   const isHeld = obstacles.some(
     ({ reason, firstMs }) => reason === 'offered' && nowMs - (firstMs ?? nowMs) > JUST_NOW_MS,
   );
@@ -224,8 +225,8 @@ function summaryOf(
   texts: TextContext,
 ): string {
   const { nowMs } = texts;
-  // A framework whose offers are paced nearly always has a few offers that were just sent. Do not report them as
-  // unanswered.
+  // A paced (rate-limited) framework gets a steady trickle of offers, so a few are nearly always in flight. Do not
+  // report those offers as unanswered.
   const isOnItsWay = ({ reason, firstMs }: Obstacle): boolean =>
     reason === 'unanswered' && nowMs - (firstMs ?? 0) < JUST_NOW_MS;
   const top = mainObstacle(texts.pacing === undefined ? obstacles : obstacles.filter((one) => !isOnItsWay(one)));
@@ -239,7 +240,7 @@ function summaryOf(
   return `${isNew ? 'has just subscribed' : `has had no offer since it subscribed ${age} ago`}: ${why}`;
 }
 
-/** Why the framework gets no offers at all, whatever the agents have. */
+/** Explains why the framework gets no offers even if resources are free, for example because it is disconnected. */
 function standstillOf(
   state: MasterState,
   framework: Framework,
@@ -258,7 +259,7 @@ function standstillOf(
   return ['paused', `waits because offers are paused after the failover: ${missing} not reregistered yet`];
 }
 
-/** Adds a note if agents have yet to reregister after a failover, since their tasks are missing from the lists. */
+/** After a failover, returns a note that task lists are incomplete until all agents have reregistered. */
 function missingTasks({ recoveredAgents: { size } }: MasterState): ReasonJson[] {
   if (size === 0) return [];
   const [agents, where] = size === 1 ? ['1 agent has', 'it'] : [`${size} agents have`, 'them'];
@@ -289,9 +290,9 @@ function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quan
 }
 
 /**
- * Describes a resource of which no agent has enough, either in total or free:
- * `needs 64 cpus; the largest free agent has 16`. If none of that resource is free, returns `needs 64 cpus:`, and the
- * caller appends the reason. Returns null if no resource is short.
+ * Reports that no agent has enough of some resource: `needs 64 cpus; the largest free agent has 16`. Total amounts are
+ * checked before free amounts. If none of the resource is free, the text is just `needs 64 cpus:`, and the caller
+ * appends the reason. Returns null if there is enough of every resource.
  */
 function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): string | null {
   for (const most of [mostTotal, mostFree]) {
@@ -307,8 +308,8 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
 }
 
 /**
- * Explains the case that some agents are large enough for the task, but the framework may use none of them:
- * `needs 2 gpus: it lacks the capability …`. Returns null in other cases.
+ * Explains why the framework may not use any of the agents that are large enough for its task, for example
+ * `needs 2 gpus: it lacks the capability …`. Returns null if that is not the problem.
  */
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));

@@ -1,6 +1,6 @@
 /**
- * Explains requests that are pinned to one agent, such as an instance with a volume. `mete why` reports only on that
- * agent, since the state of the others does not matter.
+ * Explains requests that are pinned to one agent, for example by a persistent volume. `mete why` reports only on that
+ * agent, since no other agent could run the task.
  */
 import type { DemandState } from '../../../../allocator/model.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';

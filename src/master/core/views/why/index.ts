@@ -23,10 +23,10 @@ export interface WhyQuery {
   readonly role: string | null;
 }
 
-/** The most matches listed in the error for an ambiguous name, and the most frameworks listed for a role. */
+/** The maximum length of two lists: the matches for an ambiguous name, and the frameworks of a role. */
 const MAX_LISTED = 10;
 
-/** Yields empty chunks while it works, so that the caller can pause, then the explanation as JSON. Throws MeteError. */
+/** Prints the explanation as JSON. Yields empty chunks while working, so the caller can pause. Throws MeteError. */
 export function* printWhy({ framework, task, role }: WhyQuery, context: WhyContext): Generator<string> {
   if (role !== null && framework === null && task === null) yield JSON.stringify(yield* explainRole(context, role));
   else if (role === null && task !== null) yield JSON.stringify(yield* explainTaskOf(context, task, framework));
@@ -99,7 +99,10 @@ function* explainTaskOf(context: WhyContext, text: string, framework: string | n
   return yield* explainTask(context, task.framework, task);
 }
 
-/** Explains a role by its longest-waiting framework, and lists its frameworks with the times of their last offers. */
+/**
+ * Explains why a role is waiting, using its longest-waiting framework as the example. Also lists the role's frameworks
+ * with the times of their last offers.
+ */
 function* explainRole(context: WhyContext, text: string): Generator<'', ExplanationJson> {
   const { state, visibility } = context;
   const names = knownRoles(state).filter((name) => visibility === null || visibility.role(name));

@@ -1,6 +1,6 @@
 /**
- * Why agents are not offered to a framework, counted by reason. The allocator gives a reason for each agent; the master
- * refines it: why an agent is inactive, and to which framework its resources are offered.
+ * Groups agents by the reason why they are not offered to a framework. The allocator supplies a reason for each agent.
+ * The master adds details, such as why the agent is inactive or which framework holds its offers.
  */
 import type { WaitReason, WaitVerdict } from '../../../../allocator/explain/why.js';
 import { insertionPoint } from '../../../../base/insertion-point.js';
@@ -52,7 +52,7 @@ export interface NearAgent {
   readonly score: number;
 }
 
-/** Agents with these reasons are not offered to the framework, however much is free on them. */
+/** These reasons rule out an agent, no matter how many resources it has free. */
 const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'constraints',
   'capability',
@@ -65,8 +65,8 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
 ]);
 
 /**
- * The reasons that mean an agent has too few free resources. If the agent has unanswered offers, those offers are
- * reported as the reason instead.
+ * These reasons all mean that an agent has too few free resources. If the agent has unanswered offers, the explanation
+ * blames the offers instead.
  */
 const TOO_LITTLE: ReadonlySet<WaitReason> = new Set<WaitReason>(['used', 'minimum', 'demand', 'reserved']);
 
@@ -77,12 +77,12 @@ export class ObstacleCount {
   private readonly byKey = new Map<string, Obstacle>();
   private near: NearAgent[] = [];
   /**
-   * For each resource, the largest free amount and the largest total amount on any agent that the framework could be
-   * offered, in thousandths.
+   * The largest free and total amounts of each resource on a single agent, in thousandths. Agents that the framework
+   * may not use are ignored.
    */
   readonly mostFree = new Map<string, number>();
   readonly mostTotal = new Map<string, number>();
-  /** The obstacles that exclude agents which would be large enough for the framework's task. */
+  /** The obstacles that rule out an agent even though it is large enough for the framework's task. */
   readonly barriers = new Set<Obstacle>();
 
   constructor(
@@ -140,7 +140,7 @@ export class ObstacleCount {
     this.near = this.near.toSpliced(position, 0, candidate).slice(0, NEAREST);
   }
 
-  /** Counts agents that the allocator does not know. */
+  /** Counts agents that are not currently registered, and are therefore unknown to the allocator. */
   addMissing(reason: 'unreachable' | 'awaited', agents: number): void {
     if (agents > 0) this.byKey.set(reason, { ...newObstacle(reason), agents });
   }
@@ -187,7 +187,7 @@ export class ObstacleCount {
   }
 }
 
-/** The obstacle to report: the framework's own unanswered offers if there are any, else the most frequent one. */
+/** Picks the obstacle to report: the framework's unanswered offers if it has any, else the most common obstacle. */
 export function mainObstacle(obstacles: readonly Obstacle[]): Obstacle | undefined {
   return obstacles.find(({ reason }) => reason === 'unanswered') ?? obstacles[0];
 }
@@ -201,7 +201,7 @@ function noteTime(obstacle: Obstacle, atMs: number): void {
   obstacle.lastMs = Math.max(obstacle.lastMs ?? 0, atMs);
 }
 
-/** The amount of a resource. For ranges and sets, such as ports, it is based on the number of items. */
+/** The amount of a resource, in thousandths. Each item of a range or set, such as a port, counts as 1000. */
 function amountIn(resources: Resources, name: string): number {
   return resources.get(name) || amountFor(resources, name);
 }

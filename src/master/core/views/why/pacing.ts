@@ -1,4 +1,4 @@
-/** Why the master limits the offers of a framework although agents are free, and what the framework can do. */
+/** Explains why the master limits offers to a framework although agents are free, and suggests a remedy. */
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
 import type { Recipient } from '../../flow/records.js';
 import { EXCLUSIVE_MS } from '../../optimistic/records.js';
@@ -30,9 +30,9 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
 }
 
 /**
- * Explains why another framework can keep offers to itself beyond the normal exclusive time: it is gathering resources
- * up to its fair share. Returns null if no framework is gathering, or if the offers (made at `sinceMs`) are still
- * recent.
+ * Explains why another framework's offers still block resources after `EXCLUSIVE_MS`: a framework may gather offers
+ * until it has its fair share. `sinceMs` is the time of the oldest offer. Returns null if that offer is still recent,
+ * or if no framework is gathering.
  */
 export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: number): string | null {
   if (optimistic.gathered.size === 0 || nowMs - sinceMs <= EXCLUSIVE_MS) return null;
@@ -40,8 +40,8 @@ export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: nu
 }
 
 /**
- * Explains why a framework is not offered agents that it has declined, although it set no offer filter: the master
- * offers them to other frameworks first. Also mentions any rate limit on the framework's offers.
+ * Explains why a framework must wait for a declined agent even without an offer filter: the master offers the agent to
+ * other frameworks first. Also mentions any rate limit on the framework's offers.
  */
 export function skipReasons({ offerHistory, recipients }: Framework, pacing: Pacing | null): ReasonJson[] {
   if (offerHistory.refuseMs !== 0 || [...recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];

@@ -1,6 +1,6 @@
 /**
- * Detects that a framework's problem is not a lack of resources: it has declined every offer, or its latest tasks have
- * failed.
+ * Detects two signs that more resources would not help a framework: it has declined every offer, or its latest tasks
+ * have failed.
  */
 import type { TaskState } from '../../../../protocol/messages/task.js';
 import type { Framework } from '../../state.js';
@@ -23,7 +23,7 @@ export function failingText({ completedTasks, counters }: Framework): string | n
   return `its latest ${failures} tasks have failed${message === '' ? '' : `: ${cutName(message)}`}`;
 }
 
-/** Describes a framework that only declines: `it has declined all 12 offers, also of 4 cpus …`; else null. */
+/** Reports that a framework has declined every offer so far: `it has declined all 12 offers`. Otherwise null. */
 export function decliningText({ counters, tasks }: Framework, nearest: readonly NearAgent[]): string | null {
   const { offersAccepted, offersDeclined } = counters;
   if (offersDeclined === 0 || offersAccepted > 0 || tasks.size > 0) return null;

@@ -1,4 +1,4 @@
-/** The planned start of a framework's tasks: when it is, what it waits for, and what would make it earlier. */
+/** Explains when a framework's tasks are planned to start, what they wait for, and how they could start sooner. */
 import type { ExplainedStart, PlanExplanation } from '../../../../allocator/scheduler/views/what-if.js';
 import { withPauses } from '../../../../allocator/explain/why.js';
 import { counted } from '../../../../base/counted.js';
@@ -55,7 +55,7 @@ export function* planOf(
   return null;
 }
 
-/** The planned start of a queued request without a duration, as in `mete jobs`; null if it has none. */
+/** The planned start that `mete jobs` shows for a request without a duration; null if no start is planned. */
 export function untimedPlanOf(context: Context, { id }: Framework, roles: readonly string[]): PlanJson | null {
   const { state, nowMs, request } = context;
   if (request === undefined) return null;

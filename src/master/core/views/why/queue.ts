@@ -1,4 +1,4 @@
-/** Why one job waits, as far as the rules of the queue are the cause (docs/run/queue.md). */
+/** Explains which rules of the job queue keep a job waiting (docs/run/queue.md). */
 import type { QueueExplanation, RequestName } from '../../../../allocator/scheduler/views/explain.js';
 import { counted } from '../../../../base/counted.js';
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
@@ -20,7 +20,7 @@ export interface QueueReasons {
   /** The rule that keeps the job from starting; null if there are simply too few free resources. */
   readonly cause: string | null;
   readonly reasons: readonly ReasonJson[];
-  /** By agent id: why the job does not use an agent that has enough free resources. */
+  /** For agents with enough free resources, the reason why the job cannot use them. Keyed by agent id. */
   readonly byAgent: ReadonlyMap<string, ReasonJson>;
 }
 
@@ -107,8 +107,8 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
 }
 
 /**
- * Names the running work that is in the job's way and has no time limit, so that nobody knows when it will end. Also
- * tells the user if declaring a short duration would let the job borrow resources that are kept free for other work.
+ * Names the running work that blocks the job and has no time limit. Short jobs may borrow resources that are kept free
+ * for other jobs, so this also suggests declaring a duration if that would help.
  */
 function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
   const { agents, allocator } = context.state;
@@ -130,7 +130,7 @@ function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExpla
   return reasons;
 }
 
-/** Why the queued request with this id waits; null if it does not wait in these roles. */
+/** Explains why a queued request is waiting. Returns null if no request with this id waits in these roles. */
 export function queueReasons(
   context: Context,
   framework: Framework,

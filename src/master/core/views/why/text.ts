@@ -1,4 +1,4 @@
-/** The texts of explanations. Names given by users are not escaped; the output code must do that. */
+/** Builds the sentences of explanations. User-supplied names are not escaped; the output code must escape them. */
 import { counted } from '../../../../base/counted.js';
 import { timeBetween } from '../../../../base/duration.js';
 import { fromMilli } from '../../../../resources/amount.js';
@@ -21,7 +21,7 @@ export function nameOf({ id, info }: Framework): string {
 /** Maximum number of names in a sentence. */
 const MAX_NAMED = 3;
 
-/** Lists names as `a, b, c and 7 more`. `total` also counts those that the viewer may not see. */
+/** Lists names as `a, b, c and 7 more`. `total` includes the names that are hidden from the viewer. */
 export function namesText(names: readonly string[], total = names.length): string {
   const named = names.slice(0, MAX_NAMED).map(cutName);
   return named.join(', ') + (total > named.length ? ` and ${total - named.length} more` : '');
@@ -69,9 +69,9 @@ function isOne({ agents }: Obstacle): boolean {
   return agents === 1;
 }
 
-/** What the texts of all obstacles depend on. */
+/** The information needed to put an obstacle into words. */
 export interface TextContext {
-  /** The number of all agents. */
+  /** The total number of agents. */
   readonly total: number;
   readonly nowMs: number;
   /**
@@ -79,7 +79,7 @@ export interface TextContext {
    * unanswered offers.
    */
   readonly isJob: boolean;
-  /** The host of the only agent that can run the work. */
+  /** If the request is pinned to one agent, that agent's hostname. */
   readonly home?: string | undefined;
   /** The names of the frameworks that are offered free resources first, and decline them; null if there are none. */
   readonly decliners: string | null;

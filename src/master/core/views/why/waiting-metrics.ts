@@ -18,7 +18,7 @@ interface Waiting {
   readonly sinceMs: number;
 }
 
-/** Yields the metrics on waiting frameworks. It yields empty groups while it works, so that the caller can pause. */
+/** Yields metrics about waiting frameworks. Yields empty objects while working, so that the caller can pause. */
 export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Record<string, number>> {
   const counts = new Map<string, number>();
   const add = ({ role }: Waiting, reason: Reason): void => {
@@ -43,7 +43,7 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
     if (main === undefined) continue;
     for (const one of clients) {
       open.delete(one);
-      // A framework whose stated demand is met does not count as waiting.
+      // A framework is not waiting if all its resource requests are satisfied.
       if (main.reason !== 'met') add(one, main.reason);
     }
   }
@@ -51,7 +51,10 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
   yield Object.fromEntries(counts);
 }
 
-/** The active frameworks without a recent offer, once for each unsuppressed role, longest wait first. */
+/**
+ * Lists active frameworks that have had no recent offer, longest wait first. A framework gets one entry for each role
+ * in which it has not suppressed offers.
+ */
 function waitingFrameworks({ frameworks }: MasterState, nowMs: number): Waiting[] {
   const waiting: Waiting[] = [];
   for (const framework of frameworks.values()) {

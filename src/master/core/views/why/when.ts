@@ -1,4 +1,4 @@
-/** When the work of a framework starts: the forecast as text and as JSON. */
+/** Formats the forecast of a framework's next task start, as text and as JSON. */
 import type { ForecastJson } from '../../../../protocol/master-responses.js';
 import { fromMilli } from '../../../../resources/amount.js';
 import { type Quantities, quantitiesToRecord } from '../../../../resources/quantities.js';
@@ -18,7 +18,7 @@ function unitFor(ms: number): (typeof UNITS)[number] {
   return UNITS.find(([one]) => ms >= 2 * one) ?? UNITS[3];
 }
 
-/** Formats an interval as `4 to 9 minutes`, rounded outward; as `9 minutes` if its lower end is 0. */
+/** Formats an interval as `4 to 9 minutes`, rounding the start down and the end up. A start of 0 is omitted. */
 export function intervalText(fromMs: number, toMs: number): string {
   const [size, unit] = unitFor(toMs);
   const from = Math.floor(fromMs / size);
