@@ -30,7 +30,7 @@ export const RESPONSE_MS = 1000;
  */
 type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
 
-/** For each state in which a client waits for something other than rate-limit tokens: the inputs that end the state. */
+/** The inputs that end each of these waiting states. Other states are re-evaluated on every input. */
 const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
   awaiting: ['answered', 'revived', 'timeout'],
   paused: ['used', 'revived', 'timeout'],
@@ -38,8 +38,8 @@ const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
 };
 
 /**
- * Applies an input to a client's state machine, and updates the client's offer limit in the engine. For the
- * inputs `paused` and `at-quota`, `untilMs` is the time at which that state ends.
+ * Applies an input to a client's state machine, and tells the allocator how many offers the client may now get. The
+ * inputs `paused` and `at-quota` enter the state of the same name, which lasts until `untilMs`.
  */
 export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {
   const { flow, nowMs } = state;
@@ -84,23 +84,23 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
 }
 
 /**
- * When a throttled client may get offers again. After an OFFERS event of the maximum size there is a short delay, which
- * gives the client time to send SUPPRESS. If the client lacks tokens, the time is rounded up, so that one allocation
- * cycle can serve many clients.
+ * The time at which a throttled client may get offers again. A short delay follows each full OFFERS event, so that the
+ * client has time to send SUPPRESS. A wait for rate-limit tokens is rounded up, so that many clients become ready
+ * together and share one allocation cycle.
  */
 function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
   if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
 
-  // A client may borrow tokens, down to a balance of `-depth`. If it has used up that credit, wake it as soon as it can
-  // borrow enough for an OFFERS event again, rather than waiting for a positive balance.
+  // A client may overdraw its token bucket by up to `depth` tokens. If that credit is used up, wait only until the
+  // client can borrow enough for one OFFERS event, not until its balance is positive.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
 }
 
 /**
- * When a client whose offers are spread over time (rations.ts) may get its next OFFERS event; -Infinity if it need not
- * wait. For an idle framework this is Infinity: it is not worth a timer and an extra allocation cycle, so it waits for
- * a periodic allocation run.
+ * The time of the next OFFERS event for a client whose offers are spread over time (rations.ts). Returns -Infinity if
+ * the client need not wait. Returns Infinity if it must wait and is idle: an idle client does not justify a timer and
+ * an extra allocation cycle, so the periodic allocation run serves it.
  */
 function nextRationMs(state: MasterState, recipient: Recipient): number {
   const { rationMs, history } = recipient;
@@ -150,15 +150,15 @@ export function isEligible({ state }: Recipient): boolean {
 }
 
 /**
- * Whether the client may exceed its offer rate limit, by borrowing tokens, when resources have just become free.
- * Otherwise a client that has spent its tokens on small, useless offers would miss them, and lose its fair share. A
- * client that has just subscribed or ended a SUPPRESS may not borrow, since it starts with enough tokens.
+ * Whether the client may overdraw its token bucket to be offered newly freed resources. Without this, a client could
+ * spend its tokens on uselessly small offers, miss the freed resources, and lose its fair share. A client may not
+ * overdraw right after subscribing or ending a SUPPRESS, since it starts with enough tokens.
  */
 export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipient): boolean {
   return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;
 }
 
-/** How many offers a client may get now without borrowing tokens. */
+/** How many offers a client may get now without overdrawing its token bucket. */
 export function eventLimit(state: MasterState, recipient: Recipient, tokens: number): number {
   if (recipient.state !== 'open') return 0;
   return Math.min(recipient.maxEvent, Math.floor(tokens), rationSize(state, recipient));

@@ -14,8 +14,8 @@ interface OffersEvent {
   /** The number of offers in this OFFERS event so far. */
   offered: number;
   /**
-   * How many of the offers cost the client no tokens. They belong to a large batch, which has a separate budget
-   * (whole-events.ts).
+   * How many of the offers are exempt from the client's rate limit. These offers belong to an occasional large batch,
+   * which has its own limit (whole-events.ts).
    */
   paid: number;
 }
@@ -29,10 +29,7 @@ export function unusedPart({ allocator, counters }: MasterState): number {
 }
 
 export class Events {
-  /**
-   * The OFFERS event being built for each client that has got offers in this cycle, or whose maximum number of offers
-   * was changed.
-   */
+  /** The OFFERS events being built in this cycle. A client's entry is created on first use. */
   readonly byRecipient = new Map<Recipient, OffersEvent>();
 
   constructor(private readonly state: MasterState) {}
@@ -66,9 +63,7 @@ export class Events {
     }
   }
 
-  /**
-   * Ends the cycle: takes the tokens for the offers from each client's bucket, and updates the client's pacing state.
-   */
+  /** Ends the cycle: charges each client's token bucket for its offers, and updates its pacing state. */
   settle(): void {
     const { state } = this;
     const { flow, nowMs } = state;
@@ -78,9 +73,8 @@ export class Events {
       const { bucket, client } = recipient;
       flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + paid);
 
-      // Among clients with equal shares, the allocator prefers the one with the fewest allocations (grants) so far.
-      // Count the whole OFFERS event as one grant, or a client that got 500 offers would lose such ties for a long
-      // time.
+      // When shares are equal, the allocator prefers the client with the fewest past allocations (grants). Count all
+      // offers in this event as one grant. Otherwise a client that got 500 offers would lose ties for a long time.
       if (offered > 1) steering.addGrants(client, 1 - offered);
 
       if (offered === 0 || offered < allowed) {

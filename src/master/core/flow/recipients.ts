@@ -1,18 +1,18 @@
-/** Keeps the list of paced clients as frameworks subscribe, revive, suppress, state demand and leave. */
+/** Maintains the list of clients whose offers are rate-limited, as frameworks come, go and change their demand. */
 import type { Framework, MasterState } from '../state.js';
 import { transition } from './client-state.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
 /**
- * A new client may get a burst of offers: at least this many seconds' worth of its rate limit, or one offer for each
- * agent if that is less.
+ * A new client may get an initial burst of offers. Its token bucket starts with this many seconds' worth of tokens,
+ * capped at one per agent. `addRecipient` may raise that amount.
  */
 const SUBSCRIBE_SECONDS = 10;
 
 /**
- * A new client gets extra rate-limit tokens. It may lose them if it leaves an offer unanswered for this long. This is
- * well below `EXCLUSIVE_MS`, after which the offer's resources are also offered to others.
+ * A new client may lose its initial extra rate-limit tokens if it leaves an offer unanswered for this long. The value
+ * is well below `EXCLUSIVE_MS`, after which the same resources are offered to other clients too.
  */
 const KEPT_MS = 5000;
 
@@ -21,8 +21,8 @@ function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }:
 }
 
 /**
- * Adds and removes a framework's paced clients, so that it has one for each role in which it takes ordinary offers.
- * Call it whenever that set of roles may have changed.
+ * Keeps one rate-limiting record (`Recipient`) for each role in which the framework takes ordinary offers. Call it
+ * whenever that set of roles may have changed.
  */
 export function updateRecipients(state: MasterState, framework: Framework): void {
   if (!state.settings.adaptiveOffers) return;
@@ -74,8 +74,9 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
 }
 
 /**
- * Gives a client tokens for its equal part of the agents by which the cluster has grown. So it gets its part of all
- * agents whether they register before or after it subscribes, as after a failover or when an autoscaler adds machines.
+ * Adds tokens to a client's rate limit when the cluster grows: the number of new agents divided by the number of
+ * clients. The client thus gets its part of the agents even if they register after it has subscribed. That happens
+ * after a failover, or when an autoscaler adds machines.
  */
 export function creditNewAgents({ flow, agents, nowMs }: MasterState, recipient: Recipient): void {
   const { budget, recipients } = flow;
@@ -94,7 +95,7 @@ function removeRecipient(state: MasterState, framework: Framework, recipient: Re
   flow.recipients.delete(client);
   flow.opened.delete(recipient);
 
-  // Mark the bucket as full, so that the budget stops refilling it.
+  // Mark the token bucket as full, so that it is no longer refilled.
   flow.budget.set(bucket, nowMs, Infinity);
   transition(state, recipient, 'removed');
   for (const agentId of skipped) allocator.steering.unskip(agentId, client);
@@ -125,9 +126,9 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 }
 
 /**
- * Gives a client tokens for a REVIVE. If the client had suppressed offers, it gets enough to be offered every agent.
- * Otherwise it gets only `basePerClient` tokens for each second since its previous REVIVE, because some frameworks
- * revive after every task. In both cases it ends up with enough for one OFFERS event.
+ * Refills a client's token bucket after a REVIVE. A client that had suppressed offers gets a token for every agent.
+ * Other clients get only `basePerClient` tokens per second since their previous REVIVE, because some frameworks revive
+ * after every task. Either way, the bucket then holds enough for at least one OFFERS event.
  */
 function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
   const { flow, agents, nowMs } = state;
@@ -150,11 +151,11 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 }
 
 /**
- * Lifts the size limit on a client's OFFERS events, once it has been offered all available agents.
+ * Lifts the size limit on a client's OFFERS events, once the client has been offered all available agents.
  *
- * If the client hoards these offers, it also loses the extra rate-limit tokens from its SUBSCRIBE. Otherwise each of
- * several hoarding frameworks would later be offered the whole cluster in one burst, when the others' offers stop being
- * exclusive.
+ * A client that hoards these offers also loses the extra rate-limit tokens it got on subscribing. This matters if
+ * several frameworks hoard. Whenever one framework's offers stopped being exclusive, the next would spend its extra
+ * tokens and get the whole cluster at once.
  */
 export function noteSeenAll({ flow: { budget }, frameworks, nowMs }: MasterState, recipient: Recipient): void {
   const { bucket, hasRevived, frameworkId } = recipient;

@@ -10,7 +10,7 @@ import { type Bucket, Budget } from './budget.js';
 /** A framework is assumed to have work for this long after a launch or REVIVE. */
 export const RECENT_MS = 60_000;
 
-/** How a framework has treated offers. Times are -Infinity for never. */
+/** How a framework has responded to offers. A timestamp is -Infinity if the event has never happened. */
 export interface OfferHistory {
   /** The time of the framework's latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
@@ -54,18 +54,15 @@ export interface Recipient {
    * may get offers again (the state `open`).
    */
   filledMs: number | null;
-  /**
-   * Whether the client has failed to answer an OFFERS event in time. Until it answers, the master does not wait for its
-   * response before sending further offers.
-   */
+  /** Whether the client's answer to an OFFERS event is overdue. If so, further offers do not wait for an answer. */
   isLate: boolean;
   /** The time of the client's latest REVIVE; `sinceMs` if there was none. */
   revivedMs: number;
   hasRevived: boolean;
   usedMs: number;
   /**
-   * When the client last showed demand: by SUBSCRIBE, REVIVE or using an offer. -Infinity once it leaves a large enough
-   * offer unused.
+   * When the client last showed that it wants resources, by subscribing, reviving or using an offer. Reset to -Infinity
+   * when the client passes up an offer that is large enough for a task.
    */
   wantedMs: number;
   /**
@@ -73,7 +70,7 @@ export interface Recipient {
    * unless its latest decline set an offer filter.
    */
   rationMs: number | null;
-  /** The agents that the client has declined, and that the master keeps from it until other clients have had a turn. */
+  /** The agents that this client has declined and may not get again until other clients have had a turn. */
   readonly skipped: Set<AgentId>;
   /**
    * Tracks the occasional large batches of offers to this client (whole-events.ts); null until it declines an offer.
@@ -82,17 +79,15 @@ export interface Recipient {
 }
 
 /**
- * Tracks a client's whole events: occasional large batches of offers, which go through all agents in turn so that the
- * client eventually sees each of them (whole-events.ts).
+ * The master occasionally sends a client a very large OFFERS event, so that the client eventually sees every agent.
+ * This record tracks those events for one client (whole-events.ts).
  */
 export interface Sweep {
   /** The position in the list of agents at which the client's next large batch of offers starts. */
   cursor: number;
   /** When the client last got a large batch of offers (a whole event). */
   sweptMs: number;
-  /**
-   * Whether the client has seen all free agents, because they ran out before its last large batch of offers was full.
-   */
+  /** Whether the client has been offered every free agent. True if its last large batch of offers was not full. */
   hasSeenAll: boolean;
   /** When the filter of the client's latest decline ends. */
   refusesUntilMs: number;
@@ -107,16 +102,16 @@ export interface Decline {
   readonly recipient: Recipient;
   readonly agentId: AgentId;
   readonly resources: Resources;
-  /** The client's `revivedMs` at the time of the decline. If the two differ now, a REVIVE has cancelled the decline. */
+  /** A copy of the client's `revivedMs`, used to detect a later REVIVE, which cancels this decline. */
   readonly revivedMs: number;
   /**
-   * Until when the client is not offered these resources again. This starts as the end of its own offer filter. The
-   * master extends it while other clients get their turn at the agent.
+   * The earliest time at which the client may be offered these resources again. Initially this is when its offer filter
+   * expires. The master postpones it while other clients get their turn at the agent.
    */
   untilMs: number;
 }
 
-/** The clients that have declined an agent, and are not offered it again until the others were (rotations.ts). */
+/** The clients that have declined one agent. They are skipped until the others have had a turn (rotations.ts). */
 export type Rotation = Map<Recipient, Decline>;
 
 export interface Flow {
@@ -128,13 +123,13 @@ export interface Flow {
   readonly recipients: Map<Client, Recipient>;
   /** When the clients' states time out. An item is stale if its time differs from its client's `untilMs`. */
   readonly timeouts: Heap<{ readonly atMs: number; readonly recipient: Recipient }>;
-  /** The clients that have entered the state `open`, and so may get offers again, since the latest allocation cycle. */
+  /** The clients that have become able to get offers again (state `open`) since the last allocation cycle. */
   readonly opened: Set<Recipient>;
   /** Clients that are likely to use an offer, and can get one now. */
   readonly takers: Set<Recipient>;
   /**
-   * The clients whose answer to an OFFERS event the master is waiting for, oldest first. Each maps to the fraction of
-   * the cluster's cpus that was unused when the event was sent.
+   * The clients that have yet to answer an OFFERS event, in the order in which the events were sent. The value is the
+   * fraction of the cluster's cpus that was unused at the time of sending.
    */
   readonly awaited: Map<Recipient, number>;
   /** The active frameworks with stated demand or a queue. */
@@ -144,21 +139,18 @@ export interface Flow {
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
   /**
-   * Set when a framework is first seen to hoard offers. Clients with work then win ties for the next freed agents, and
-   * the flag is cleared (`offerFreed` in run.ts).
+   * Set when a framework is first caught hoarding offers. The next time freed resources are offered, clients with work
+   * win ties in the fair-share order. `offerFreed` in run.ts explains why, and clears the flag.
    */
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */
   declines: Decline[];
-  /**
-   * Of the agents that are being passed from client to client (`rotations`), those that were declined since the latest
-   * allocation cycle over all agents.
-   */
+  /** The agents in `rotations` that have been declined since the last allocation cycle over all agents. */
   readonly returned: Set<AgentId>;
   readonly rotations: Map<AgentId, Rotation>;
   /**
-   * The time of the latest tick: the periodic allocation run at which the pacing of all clients is updated. The next
-   * tick is the first run over all agents that comes at least one allocation interval later.
+   * The time of the last tick. A tick is a periodic allocation run that also updates the pacing of all clients. Ticks
+   * are at least one allocation interval apart.
    */
   tickMs: number;
   /**
@@ -167,7 +159,7 @@ export interface Flow {
   sweptMs: number;
   /** The time by which the offer filters from all recorded declines will have expired. */
   filtersEndMs: number;
-  /** When pacing next needs an allocation run over all agents; Infinity: never. */
+  /** When offer pacing next needs an allocation run over all agents; Infinity if it needs none. */
   dueMs: number;
 }
 

@@ -59,8 +59,8 @@ export function noteSent(state: MasterState, { offerHistory, recipients }: Frame
 }
 
 /**
- * Handles an offer that the master has dropped instead of sending it. If the framework has no other exclusive offers,
- * the master stops waiting for its answer.
+ * Handles an offer that the master dropped before sending it. The master stops waiting for the framework to answer,
+ * unless the framework has other exclusive offers.
  */
 export function noteUnsent(state: MasterState, frameworkId: string, role: string): void {
   const framework = state.frameworks.get(frameworkId as FrameworkId);
@@ -89,8 +89,8 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
   const { framework, role, agentId } = offer;
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
-    // A client that uses an offer earns another OFFERS event, so any debt is cancelled first. The offer has cost one
-    // token, so a reward of at least two is always a net gain.
+    // Reward the client for using an offer: clear any negative balance in its token bucket, and add enough tokens for
+    // another OFFERS event. Add at least two, so that the reward exceeds the one token that the offer cost.
     const { budget } = flow;
     const tokens = Math.max(0, budget.tokensOf(recipient.bucket, nowMs)) + Math.max(budget.leastEvent, 2);
     budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
@@ -128,8 +128,8 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
-  // Have the declined agents offered to other clients right away. Skip offers that the framework had requested (stated
-  // demand) and then declined without an offer filter: they would go straight back to the same framework.
+  // Offer the declined agents to other clients right away. The exception is an offer for a stated demand that was
+  // declined without an offer filter: its resources would go straight back to the same framework.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
     const recipient = recipients.get(role);

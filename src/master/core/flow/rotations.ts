@@ -1,12 +1,12 @@
 /**
- * Passes a declined agent from client to client, which is called a rotation. A client that has declined the agent is
- * not offered it again until the others have had a turn. Otherwise idle clients, which have the smallest shares and so
- * come first, would keep the agent among themselves.
+ * Passes a declined agent from client to client, which is called a rotation. After declining the agent, a client is
+ * skipped until the others have had a turn. Otherwise the agent would circulate only among idle clients, which have the
+ * smallest shares and so come first.
  *
- * An agent thus reaches each client after at most one offer to every other client. It moves on at once if a job, a
- * stated demand or a framework with work may want it, and otherwise with the next allocation cycle.
+ * A client thus waits for at most one offer to every other client. The agent is offered again immediately if a job, a
+ * stated demand or a busy framework may need it. Otherwise it waits for the next allocation cycle.
  *
- * Rotations end only at the periodic allocation run (the tick), so an agent starts at most one in each interval.
+ * Rotations end only at the periodic allocation run, so each agent starts at most one rotation per allocation interval.
  */
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
@@ -22,15 +22,15 @@ import { type Decline, isBusy, type Recipient, type Rotation } from './records.j
 const FEW_TAKERS = 16;
 
 /**
- * Limits the work of tracking which client has declined which agent, which could grow to clients × agents in each
- * allocation interval. With 100 clients, at most 300 agents are tracked at a time. The other agents are offered in
- * plain fair-share order.
+ * Caps the number of tracked declines, which could otherwise reach clients × agents in each allocation interval. With
+ * 100 clients, declines are tracked for at most 300 agents at a time. The other agents are offered in plain fair-share
+ * order.
  */
 const MAX_DECLINES = 30_000;
 
 /**
- * Requests an allocation cycle for agents whose offers a client has just declined or only partly used, if another
- * client may want them.
+ * Requests an allocation cycle for these agents if another client may want them. Called after a client has declined its
+ * offers for the agents, or has used only part of an offer.
  */
 export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
   const { flow, nowMs } = state;
@@ -49,8 +49,8 @@ export function passOn(state: MasterState, { framework, role }: Offer, agentIds:
   for (const id of flow.stating) if (id !== framework.id) steering.addWaitingClients(id, takers);
   if (takers.length > 0) steering.passOn(agentIds, takers);
 
-  // A client with work may be offered a declined agent again before all others have had their turn. If it got the agent
-  // in every periodic allocation run, idle clients would never get their turn. So add a cycle halfway between two runs.
+  // Add an allocation cycle halfway between two periodic runs, so that idle clients get a turn at this agent. Busy
+  // clients may jump the queue for an agent they have declined, and could otherwise get it in every run.
   const halfwayMs = flow.tickMs + steering.intervalMs / 2;
   const isInTheWay = own !== undefined && isBusy(own.history, nowMs) && agentIds.some((id) => flow.rotations.has(id));
   if (isInTheWay && state.allocatedMs < halfwayMs) flow.dueMs = Math.min(flow.dueMs, halfwayMs);
@@ -87,8 +87,8 @@ export function continueRotations(state: MasterState, isTick: boolean): void {
 }
 
 /**
- * Lets clients that probably have work be offered an agent that they declined, without waiting until all other clients
- * have had their turn. That wait could be long: each idle client's turn can take a whole allocation interval.
+ * Makes a declined agent available again to the clients that probably have work. Normally they would wait until every
+ * other client has been offered the agent, which can take one allocation interval per idle client.
  */
 function readmitBusy(state: MasterState, rotation: Rotation): void {
   for (const { recipient, agentId } of rotation.values()) {
@@ -102,8 +102,8 @@ function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, a
 }
 
 /**
- * Makes sure that a client is not offered an agent it has declined for the rest of the allocation interval, so that
- * other clients get a turn. If the client's own offer filter expires sooner, the master adds a longer one.
+ * Gives other clients a turn at a declined agent, by skipping the declining client until the allocation interval ends.
+ * Does nothing if the client's own offer filter already lasts that long.
  */
 function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline: Decline): void {
   const { recipient, agentId, resources } = decline;
@@ -115,13 +115,13 @@ function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline:
   recipient.skipped.add(agentId);
 }
 
-/** Whether some client is still considering the agent: it has a recent offer for it that is not answered yet. */
+/** Whether the agent has a recent offer that is still unanswered. */
 function isOnOffer({ agents, nowMs }: MasterState, agentId: AgentId): boolean {
   for (const { madeMs } of agents.get(agentId)?.offers ?? []) if (nowMs - madeMs < EXCLUSIVE_MS) return true;
   return false;
 }
 
-/** Stops keeping an agent from the clients that have declined it. Returns true if it was being kept from any client. */
+/** Makes an agent available again to the clients that declined it. Returns true if this unblocked any client. */
 function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotation: Rotation): boolean {
   let wasSkipped = false;
   for (const { skipped } of rotation.keys()) if (skipped.delete(agentId)) wasSkipped = true;
@@ -132,8 +132,8 @@ function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotatio
 }
 
 /**
- * Stops passing declined agents from client to client (a rotation) once no further client is offered them. Runs once in
- * each allocation interval. Returns true if some client can now be offered an agent that was being kept from it.
+ * Ends the rotation (the passing from client to client) of each declined agent that is no longer on offer to anyone.
+ * Runs once per allocation interval. Returns true if an agent became available again to a client that had declined it.
  */
 export function endRotations(state: MasterState, justOffered: ReadonlySet<string>): boolean {
   let isAnyOpened = false;
@@ -146,8 +146,8 @@ export function endRotations(state: MasterState, justOffered: ReadonlySet<string
 }
 
 /**
- * Lets a client be offered the agents that it has declined again, except agents with a recent unanswered offer. Returns
- * true if this made any agent available to the client.
+ * Makes the agents that a client has declined available to it again. Agents with a recent unanswered offer are left
+ * out. Returns true if any agent became available.
  */
 export function stopSkipping(state: MasterState, recipient: Recipient, cycle: SteeredCycle): boolean {
   const { skipped } = recipient;

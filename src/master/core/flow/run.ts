@@ -16,8 +16,9 @@ import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 
 /**
- * Subtracted from a client's count of allocations to make it win all ties between equal shares. The value is larger
- * than any real count, yet small enough that floating-point sums over all clients stay exact.
+ * When shares are equal, the client with the fewest past allocations goes first. Subtracting this value from a client's
+ * count makes the client win such ties. It exceeds any real count, but is small enough to keep floating-point sums
+ * exact.
  */
 const HEAD_START = 2 ** 32;
 
@@ -56,8 +57,8 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
 }
 
 /**
- * Moves each client whose pacing state has timed out to its next state. Returns the first of them that was `paused`,
- * which is now due a large batch of offers; null if there is none.
+ * Advances the pacing state of every client whose timeout has expired. Returns the first client whose pause has ended,
+ * or null. The caller sends that client a large batch of offers.
  */
 function fireTimeouts(state: MasterState): Recipient | null {
   let resumed: Recipient | null = null;
@@ -130,7 +131,7 @@ function liftLimits(state: MasterState, events: Events): void {
   }
 }
 
-/** Offers the agents with volumes or reservations of the client's role, even if its OFFERS event is already full. */
+/** Offers a client the agents on which its role has volumes or reservations, even if its OFFERS event is full. */
 function offerReserved({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const reserved = allocator.steering.reservedFor(recipient.client.role.name);
   if (reserved.length === 0) return;
@@ -147,15 +148,15 @@ function mayNeedGpus({ client, history }: Recipient): boolean {
 }
 
 /**
- * Adds agents with GPUs to a full OFFERS event. The engine visits these agents last, so a small event would never
- * include them. A framework that has launched no task yet gets only one such agent.
+ * Adds GPU agents to an OFFERS event that is already full. The allocator considers GPU agents last, so a small event
+ * would never include them. A framework gets only one extra agent if it has not launched a task yet.
  */
 function offerGpus(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const { allocator, flow, nowMs } = state;
   const { allowed, offered } = events.of(recipient);
   if (!mayNeedGpus(recipient) || offered === 0 || offered < allowed || flow.awaited.has(recipient)) return;
 
-  // Clients that have yet to answer compete for these agents too, or the quickest client would take all GPUs.
+  // Also include clients that have not answered their last offers yet. Otherwise the fastest client would get all GPUs.
   const hasLaunched = recipient.history.latestTask !== null;
   const awaited = hasLaunched ? [...flow.awaited.keys()] : [];
   const competitors = [recipient, ...awaited.filter((other) => mayNeedGpus(other) && wantsMore(other, nowMs))];
@@ -167,7 +168,8 @@ function offerGpus(state: MasterState, events: Events, cycle: SteeredCycle, reci
 }
 
 /**
- * Offers the agents on which resources have just become free. Clients without tokens may borrow some for these offers.
+ * Offers the agents on which resources have just become free. For these offers, a client may exceed its rate limit by
+ * overdrawing its token bucket.
  */
 function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): void {
   const { flow, nowMs } = state;
@@ -175,16 +177,16 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   const [oldest] = flow.recipients.values();
   if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  // Ignore unanswered offers of leftovers, such as memory without cpus, when shares are compared. They would raise a
-  // framework's dominant share, so that the freed cpus would go to another framework.
+  // When comparing shares, ignore unanswered offers that are unusable, such as memory without cpus. Such offers inflate
+  // a framework's dominant share, and the framework would lose the freed cpus to a competitor.
   const wanting = [...state.offered].filter(({ recipients }) => {
     return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
   });
   const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
 
-  // A new framework that never answers its offers locks their agents for 10 s. When those agents become free, let
-  // clients that have work win ties between equal shares. Ties normally go to the client with the fewest allocations so
-  // far. That would be the next new framework, which could lock the agents for another 10 s.
+  // Prevent a series of unresponsive new frameworks from locking the same agents for 10 s each. When shares are equal,
+  // the client with the fewest past allocations normally wins, which favours new frameworks. So after a framework is
+  // caught hoarding offers, break ties in favour of clients that have work.
   const preferred = flow.hasNewHolder ? flow.takers : [];
   for (const { client } of preferred) steering.addGrants(client, -HEAD_START);
   steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
@@ -205,9 +207,9 @@ function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): vo
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // Also try again if the allocator thinks that the client may get no more offers (`room` is 0), since it can
-    // overcount. If its quota stage and its fair-share stage both allocate from one agent, it counts two offers, but
-    // they are merged into one.
+    // Also retry if the allocator has counted this OFFERS event as full (`room` is 0), because that count can be too
+    // high. The quota stage and the fair-share stage may both allocate from the same agent. The allocator counts two
+    // offers then, although the client gets one merged offer.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

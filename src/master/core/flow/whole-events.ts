@@ -1,7 +1,10 @@
 /**
- * Whole events: occasional OFFERS events with about a thousand agents, which go through the cluster in order. Paced
- * events are small, so a framework might otherwise never see a particular host, or enough agents at once. Offer filters
- * from small events end at different times, so a client that uses no offers is paused until all have ended.
+ * Occasionally sends a client a "whole event": an OFFERS event with about a thousand agents. Successive whole events
+ * cover the cluster in order. Rate-limited events are small, so a framework might otherwise never see a particular
+ * host, or enough agents at once.
+ *
+ * A client that declines many small events has offer filters that expire at different times. If the client uses no
+ * offers, the master pauses its offers until all those filters have expired.
  */
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
@@ -15,12 +18,9 @@ const WHOLE_EVENT = 1000;
 /** To build a large batch of offers, agents are visited in chunks of this size. */
 const STRETCH = 250;
 
-/**
- * After subscribing, a client gets no extra large batch of offers (whole event) for this long, since its first OFFERS
- * event is large anyway.
- */
+/** How long a new client must wait for a large batch of offers. Its first OFFERS event is large anyway. */
 const AFTER_SUBSCRIBE_MS = 16_000;
-/** After a client has used an offer, it gets no large batch of offers (whole event) for this long. */
+/** How long a client must wait for a large batch of offers after it has used an offer. */
 const AFTER_USE_MS = 8000;
 
 const MAX_PAUSE_MS = 10_000;
@@ -30,9 +30,10 @@ const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
 /**
- * The minimum size of the first OFFERS event after a REVIVE; 0 unless the framework declines with long offer filters.
- * If such a framework got agents a few at a time and declined them, it would not see them together for a long time. So
- * it gets up to `WHOLE_EVENT` offers at once: as many as its rate limit has accrued since its last launch or REVIVE.
+ * The number of offers to allow in the first OFFERS event after a REVIVE, or 0 if the usual limit is enough.
+ *
+ * A framework with long offer filters needs a large event. If it declined the agents a few at a time, it would not see
+ * them together for a long time. The number grows with the time since its last launch or REVIVE, up to `WHOLE_EVENT`.
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
@@ -40,8 +41,8 @@ export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedM
 }
 
 /**
- * Records when the filter of a declined offer ends. If the client is paused, extends the pause to that time, within
- * `MAX_PAUSE_MS`.
+ * Records when the filter of a declined offer expires. If offers to the client are paused, extends the pause to that
+ * time, unless the pause would then exceed `MAX_PAUSE_MS`.
  */
 export function noteFilter(state: MasterState, recipient: Recipient, untilMs: number): void {
   const { flow, nowMs } = state;
@@ -70,9 +71,9 @@ function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: num
 }
 
 /**
- * Helps a client that may need many agents at once: it was offered all agents, a few at a time, and has used none. Its
- * offers are paused until all its offer filters have expired, and it then gets one large batch of offers. Called once
- * in each allocation interval.
+ * Pauses offers to a client that may need many agents at once. The sign is that the client has seen all agents, a few
+ * at a time, and has used none. The pause lets all its offer filters expire, so that the agents can be offered
+ * together. Called once per allocation interval.
  */
 export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const { flow, nowMs } = state;
@@ -82,9 +83,9 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const hasSeenAll = sweep.hasSeenAll || flow.budget.coversCluster;
   if (isServed(recipient, nowMs, RECENT_MS) || !hasSeenAll || sweep.refusesUntilMs > nowMs + MAX_PAUSE_MS) return;
 
-  // A pause helps only if the client's next OFFERS event would otherwise lack some agents. That happens if its offer
-  // filters expire at different times. For a client without filters, it happens if the master is keeping some of its
-  // declined agents from it, to offer them to others first.
+  // Pause only if the client's next OFFERS event would otherwise miss some agents. There are two possible causes:
+  // - The client's offer filters expire at different times.
+  // - The client sets no filters, but some of the agents it declined must go to other clients first.
   const { steering } = state.allocator;
   const nextEventMs = steering.firstFilterEndMs(client);
   const isSplitByFilters = nextEventMs < sweep.refusesUntilMs && nextEventMs <= nowMs + steering.intervalMs;
@@ -117,8 +118,8 @@ export function sweepCluster(state: MasterState, events: Events, cycle: SteeredC
 }
 
 /**
- * Offers a client about `WHOLE_EVENT` agents at once, continuing in the list of agents where its previous such batch
- * stopped. Returns the number of offers.
+ * Offers a client a batch of about `WHOLE_EVENT` agents, and returns the number of offers. Each batch continues through
+ * the agent list from where the client's previous batch stopped.
  */
 export function offerWhole(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): number {
   const { flow, nowMs } = state;

@@ -7,7 +7,7 @@ export interface Arrival {
   readonly count: number;
 }
 
-/** The most arrivals that are simulated for a framework. Tasks with similar start times are grouped into one. */
+/** The maximum number of simulated submissions per framework. Tasks with similar start times form one submission. */
 const MAX_ARRIVALS = 20;
 
 /**

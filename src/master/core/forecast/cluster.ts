@@ -12,13 +12,16 @@ import { type Amounts, ShareTree } from '../share-tree.js';
 import { TaskLengths } from './task-lengths.js';
 import { assumedWants, type Need, statedWants, type Wants, withLater } from './wants.js';
 
-/** Amounts of resources in two parts: unreserved, and reserved for a role of the framework whose wait is forecast. */
+/**
+ * Resource amounts, split into unreserved and reserved. The reserved part covers only the roles of the framework that
+ * the forecast is for.
+ */
 export interface Size {
   readonly unreserved: Amounts;
   readonly reserved: Amounts;
 }
 
-/** Equal tasks of a framework on one agent that end together. */
+/** A group of identical tasks that belong to one framework, run on one agent and end together. */
 export interface Batch {
   readonly agent: number;
   /** The id of the framework's node in the `ShareTree`, which tracks dominant shares. */
@@ -32,7 +35,7 @@ export interface RunningTask extends Batch {
   readonly ageMs: number;
 }
 
-/** A framework in a role that waits for offers now, or is expected to submit work. */
+/** A framework in one of its roles. It is either waiting for offers or expected to submit work later. */
 export interface Client {
   readonly framework: Framework;
   readonly role: string;
@@ -44,8 +47,8 @@ export interface Client {
   readonly priority: number;
   readonly lengths: TaskLengths;
   /**
-   * The number of the client's running and recently ended tasks. The forecast uses it to break ties between equal
-   * shares, as an approximation of the grant count that the real allocator uses.
+   * The number of the client's running and recently ended tasks, used to break ties between equal shares. It
+   * approximates the real allocator's tie-breaker, the number of past allocations.
    */
   readonly launches: number;
   /**
@@ -191,11 +194,11 @@ class ClusterCopy {
   }
 
   /**
-   * Records the run times of ended tasks, which are given oldest first.
+   * Records the run times of ended tasks. `tasks` is ordered oldest first.
    *
-   * If `areAll` is false, tasks that ended earlier were dropped. Long tasks are then overrepresented, since they
-   * outlived the short tasks that started with them. To correct that, only run time after the first listed end is
-   * counted.
+   * `areAll` is false if older tasks have been dropped from the list. That biases the list towards long tasks: of two
+   * tasks that started together, only the longer may be left. To correct the bias, ignore all run time before the first
+   * listed task ended.
    */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);

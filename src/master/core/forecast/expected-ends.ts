@@ -19,8 +19,8 @@ const LEAST_ENDED = 3;
 const MOST_ENDED = 200;
 
 /**
- * A task that is expected to run for longer than this gets no estimate: a guess should not keep resources idle that
- * long.
+ * A task gets no estimated end if it is expected to run longer than this. The scheduler may keep resources idle until
+ * an estimated end, and a guess does not justify such a long wait.
  */
 const LONGEST_MS = 3_600_000;
 
@@ -32,8 +32,8 @@ export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
   if (state.scheduled.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
 
-  // End times are not estimated for tasks of jobs. A request that must wait for such a task gets a claim with an
-  // unknown start time.
+  // Skip tasks that belong to jobs. If a request must wait for such a task, the scheduler still sets resources aside
+  // for the request, but cannot tell when it will start.
   const running = [...state.frameworks.values()]
     .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
     .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));

@@ -9,8 +9,8 @@ import type { Batch, Client, Cluster, Size } from './cluster.js';
 import type { Amounts, HeldByNode } from '../share-tree.js';
 
 /**
- * Similar tasks often belong to one job, and so tend to end together. To model that, a task reuses the random number of
- * its similar tasks with this probability when its end time is sampled.
+ * The probability that a task's end time is sampled with a random number that is shared among similar tasks. Similar
+ * tasks often belong to one job, so they tend to end together.
  */
 const ALIKE = 0.8;
 
@@ -22,7 +22,7 @@ const MAX_BACKLOG = 10_000;
 
 /** The simulation yields to its caller after sampling end times for this many tasks. */
 const TASKS_PER_STEP = 2_000;
-/** The simulation also yields after checking about this many clients for whether their tasks fit. */
+/** The simulation also yields to its caller after examining about this many clients. */
 const CLIENTS_PER_STEP = 2_000;
 
 interface Submission {
@@ -156,8 +156,8 @@ class Future {
   }
 
   /**
-   * Simulates launching waiting tasks on an agent in fair-share order. Returns true as soon as the framework whose wait
-   * is forecast gets enough resources for a task.
+   * Simulates launches on an agent, in fair-share order. Returns true as soon as the subject of the forecast (the
+   * waiting framework) gets enough resources for a task.
    */
   serve(agent: number, atMs: number): boolean {
     const { clients } = this.subject.cluster;
@@ -191,9 +191,9 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.tasksFitting(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // Skip an agent that the framework has declined, but only at time 0. A later visit means that the offer filter
-      // has expired, or that a task has ended. The offer is then larger than the declined one, so the filter does not
-      // apply.
+      // If the framework has declined this agent, skip the agent at time 0 only. The simulation returns to an agent
+      // when the offer filter expires or a task ends there. Once a task has ended, the filter no longer applies,
+      // because more resources are free than were declined.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;

@@ -9,7 +9,7 @@ import { type Client, type Cluster, copyCluster, type CopyOptions } from './clus
 import { simulateFuture, type Subject } from './future.js';
 import type { Source } from './wants.js';
 
-/** Why a framework never gets enough for a task: no agent has this amount, or its quota does not allow it. */
+/** The reason why a framework's task can never run: no agent is large enough, or the quota is too small. */
 export interface Never {
   readonly type: 'never';
   readonly reason: 'agents' | 'quota' | 'unsuitable';
@@ -48,7 +48,7 @@ const MAX_DRAWS = 500_000;
 
 /** The work limit of a forecast: the number of task ends and filter expiries that it may simulate. */
 const MAX_WAKEUPS = 40_000;
-/** Each simulated task end compares all clients. This limits the total of such comparisons in a forecast. */
+/** Limits the number of share comparisons in a forecast. All clients are compared whenever a simulated task ends. */
 const MAX_COMPARISONS = 1_000_000;
 
 /** The predicted interval omits this fraction of the shortest simulated waits, and the same fraction of the longest. */
@@ -66,7 +66,7 @@ const MARGIN = 1.5;
 const HORIZON = 3;
 
 export interface ForecastOptions extends CopyOptions {
-  /** By agent id: when the framework's offer filter on the agent's free resources expires. */
+  /** For each agent that the framework has declined: when the offer filter expires. Keyed by agent id. */
   readonly refusedUntil?: ReadonlyMap<string, number>;
 }
 
@@ -98,8 +98,9 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
 }
 
 /**
- * Finds the agents on which some waiting task fits right now. Returns at most `limit`, because each simulation must try
- * all clients on each of them. If there are more, it prefers agents that fit the framework whose wait is forecast.
+ * Finds the agents that have room for a waiting task right now. Returns at most `limit` agents, because every
+ * simulation tries every client on each agent. If there are too many, prefers those with room for the framework that
+ * the forecast is for.
  */
 function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number): Generator<'', number[]> {
   const needs = clients.flatMap((client) => client.needs);

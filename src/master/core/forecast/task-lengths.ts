@@ -22,8 +22,8 @@ const AGES = 32 * PER_DOUBLING;
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
 /**
- * Smooths run-time estimates that rest on few tasks. For example, a framework's estimate is blended with that of its
- * role, which gets the weight of this many observed tasks.
+ * Smooths run-time estimates that are based on few tasks. For example, a framework's estimate is blended with its
+ * role's estimate. In that blend, the role's estimate counts as this many observed tasks.
  */
 const PARENT_WEIGHT = 1;
 /** The broadest estimate is blended with `PRIOR_RATE`, which counts as this many observed tasks. */
@@ -60,14 +60,14 @@ export class TaskLengths {
    * hazard). Computed on first use.
    */
   private hazards: Float64Array | null = null;
-  /** Number of observed ends. */
+  /** The number of tasks that were seen to end. */
   ended = 0;
 
   constructor(private readonly parent: TaskLengths | null = null) {}
 
   /**
-   * Records that a task was seen running from the age `fromMs` to the age `toMs`, in this distribution and in the
-   * broader ones that include it. REQUIRES: `endOf` has not been called yet, because it caches its computation.
+   * Records that a task was running from age `fromMs` to age `toMs`. Also updates the parent distributions.
+   * REQUIRES: `endOf` has not been called yet, because its cache would become stale.
    */
   observe(fromMs: number, toMs: number, hasEnded: boolean): void {
     const first = fromMs <= 0 ? 0 : intervalOf(fromMs) + 1;
@@ -120,8 +120,8 @@ export class TaskLengths {
   }
 
   /**
-   * For each histogram bucket, the probability that a task ends in it once it has reached it. To smooth sparse data,
-   * the observations are blended with the next broader distribution, or else with `PRIOR_RATE`.
+   * For each age bucket, the probability that a task ends at that age, given that it has run that long. To smooth
+   * sparse data, the observations are blended with the parent distribution, or with `PRIOR_RATE` if there is no parent.
    */
   private rates(): Float64Array {
     const above = this.parent?.rates();

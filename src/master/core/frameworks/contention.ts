@@ -1,6 +1,7 @@
 /**
- * Notifies lease holders whether other frameworks wait with a stated demand. The holders then return their
- * leases and idle executors early. This is voluntary; only preemption takes resources by force.
+ * Tells frameworks with leases (tasks that run a Node program's function calls) whether other frameworks have unmet
+ * demand. If so, they give up their leases and idle executors early. This is voluntary; only preemption takes resources
+ * by force.
  */
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { LEASES_LABEL } from '../../../protocol/messages/scheduler.js';
@@ -39,13 +40,14 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
 }
 
 /**
- * Notifies each framework that holds leases whether other frameworks are waiting for resources. The heartbeat with this
- * flag is sent only if the flag has changed, or the framework has reconnected.
+ * Tells each framework that holds leases whether other frameworks are waiting for resources. The answer goes out in a
+ * HEARTBEAT event, but only if it has changed or the framework has reconnected.
  */
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {
   const { contention } = state.demandChecks;
   const { holders, asking } = contention;
-  // Each lease holder only needs to know whether a framework other than itself is waiting. So finding two is enough.
+  // Stop after finding two waiting frameworks. A lease holder only needs to know whether another framework is waiting,
+  // and at most one of the two can be the holder itself.
   const waiting: Framework[] = [];
   for (const framework of asking) {
     if (!isWaiting(state, framework)) asking.delete(framework);

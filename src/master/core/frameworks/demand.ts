@@ -51,7 +51,7 @@ export function revive(
   state.counters.plain.messages_revive_offers++;
   if (!areOwnRoles(framework, call, effects)) return;
   const { demand = NO_DEMAND, roles: given = [] } = call;
-  // A REVIVE without roles applies to the roles in its stated demand. Without a demand either, it applies to all roles.
+  // If a REVIVE lists no roles, use the roles in its stated demand. If it has no demand either, it revives all roles.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
   const requests = readDemand(state, framework.info, framework.roles, call);
   if ('message' in requests) {

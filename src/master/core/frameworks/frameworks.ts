@@ -41,7 +41,7 @@ export interface FrameworkOptions {
 
 export const NO_OPTIONS: FrameworkOptions = { suppressedRoles: [], offerConstraints: null };
 
-/** A framework in the allocator's format. Throws MeteError for amounts in offer filters that are out of range. */
+/** Converts a framework to the allocator's format. Throws MeteError if an offer filter has an out-of-range amount. */
 export function allocatorUpdate(frameworkInfo: FrameworkInfo, options: FrameworkOptions): FrameworkUpdate {
   const roles = frameworkRoles(frameworkInfo);
   // Ignore offer filters for roles to which the framework is not subscribed.
@@ -113,7 +113,7 @@ export function newFramework(
   };
 }
 
-/** Adds a framework. `link` is null if an agent reported it and it has not subscribed yet. */
+/** Adds a framework. `link` is null if the framework is known only from an agent's report, and has not subscribed. */
 export function addFramework(
   state: MasterState,
   frameworkInfo: FrameworkInfo & { readonly id: FrameworkId },
@@ -315,7 +315,7 @@ export function startFailoverTimeout(state: MasterState, framework: Framework, e
   effects.push({ type: 'SetTimer', timer: failoverTimer(framework), atMs });
 }
 
-/** The failover timeout expired. */
+/** Removes a framework whose failover timeout has expired, unless it has reconnected. */
 export function failoverTimedOut(state: MasterState, id: FrameworkId, effects: MasterEffect[]): void {
   const framework = state.frameworks.get(id);
   if (framework === undefined || framework.link !== null) return;

@@ -1,8 +1,10 @@
 /**
- * Calls of frameworks that do not match their schema. Only the call is rejected. In an ACCEPT only the invalid tasks
- * and operations are rejected; the rest follows as a separate call. Native connections stay open; over HTTP the
- * response is 400, as in Mesos. The offers named in a rejected call are rescinded, since many frameworks do not decline
- * offers they tried to accept.
+ * Handles framework calls that fail schema validation. The call is rejected, but the framework stays subscribed. Native
+ * connections stay open; over HTTP the response is 400, as in Mesos.
+ *
+ * In an ACCEPT, only the invalid tasks and operations are rejected. The valid ones are handled as a separate call. The
+ * master rescinds the offers named in a rejected call, since many frameworks never decline an offer they tried to
+ * accept.
  */
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { discardOffer, rescindGang } from '../offers/offers.js';

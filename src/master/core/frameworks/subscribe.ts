@@ -234,7 +234,7 @@ export function updateInPlace(
   if (refusal !== null) toFramework(framework, { type: 'ERROR', ...refusal.rejection }, effects);
 }
 
-/** Replaces the FrameworkInfo. Returns Mesos' status and text if the update is rejected. */
+/** Replaces the FrameworkInfo. If the update is rejected, returns the same HTTP status and message as Mesos. */
 export function replaceInfo(
   state: MasterState,
   framework: Framework,

@@ -13,7 +13,7 @@ import type { Framework, MasterState } from '../state.js';
 import { agentsText, amountText, bareAmountText, cutName } from '../views/why/text.js';
 import { checkContentionSoon } from './contention.js';
 
-/** Minimum time between two checks, of any framework. */
+/** The minimum time between two checks, even if they are for different frameworks. */
 const INTERVAL_MS = 100;
 
 /** The retry interval while no agent is registered, or some have yet to reregister after a failover. */
@@ -23,8 +23,8 @@ const RETRY_MS = 1000;
 const MAX_NAMED = 10;
 
 /**
- * Schedules a check of whether any agent could meet a framework's newly stated demand. The check is skipped if the
- * agent that the previous check found is suitable for every request.
+ * Schedules a check of whether any agent could meet a framework's new demand. As a shortcut, first tries the agent
+ * found by the previous check. If that agent suits every request, no check is needed.
  */
 export function checkDemandSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   checkContentionSoon(state, framework, effects);

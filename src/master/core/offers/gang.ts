@@ -1,6 +1,6 @@
 /**
- * Offers of a gang: the tasks of a stated demand that are launched together or not at all. They are sent in one event,
- * accepted in one ACCEPT, and declined and rescinded together.
+ * Handles the offers for a gang, a group of tasks that must launch together or not at all. These offers are sent in one
+ * event and accepted in one ACCEPT. They are also declined or rescinded together.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';

@@ -11,8 +11,8 @@ import type { Acceptance } from './acceptance.js';
 import { rescindOffer } from './offers.js';
 
 /**
- * Adds the volumes that the tasks name to the accepted resources. An unavailable volume is skipped, so the task that
- * names it later fails validation.
+ * Adds the volumes that the tasks refer to, so that the ACCEPT can use them. Unavailable volumes are skipped; a task
+ * that needs such a volume will fail validation.
  */
 export function takeNamedVolumes(
   state: MasterState,

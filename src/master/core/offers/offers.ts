@@ -100,8 +100,9 @@ function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | 
   const agent = state.agents.get(rows.agentId(row) as AgentId);
   if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
 
-  // An ACCEPT of an optimistic offer may be waiting for other offers on this agent to be answered. Make no new offers
-  // meanwhile, or it could wait for ever. Offers for stated demand are exempt, because they are answered at once.
+  // Make no new offers on an agent while an ACCEPT of an optimistic offer is waiting there. That ACCEPT waits until the
+  // agent's other offers are answered, so new offers could delay it forever. Offers for stated demand are exempt,
+  // because they are answered at once.
   const role = rows.role(row);
   const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
   return isForDemand || !state.optimistic.accepts.has(agent) ? { framework, agent, role, isForDemand } : null;
@@ -199,7 +200,7 @@ function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMes
   return unavailability !== null && unavailability.startMs <= untilMs ? unavailability : { startMs: untilMs };
 }
 
-/** Rescinds the backfill offers whose time is up, because a claim now needs their resources. */
+/** Rescinds expired backfill offers. Their resources were available only until a waiting request was due to start. */
 function rescindEndedGaps(state: MasterState, effects: MasterEffect[]): void {
   state.scheduled.gapsEndMs = Infinity;
   const planned = [...state.scheduled.offers.values()].flatMap((ofRequest) => [...ofRequest]);
@@ -239,7 +240,7 @@ export function discardOffer(state: MasterState, offer: Offer, filters: Filters 
   removeOffer(state, offer);
 }
 
-/** Recovers an offer's resources and sends RESCIND, also for the other offers of its gang. */
+/** Rescinds an offer and returns its resources to the allocator. The offers of a gang are rescinded together. */
 export function rescindOffer(state: MasterState, offer: Offer, effects: MasterEffect[]): void {
   if (findOffer(state, offer.id) === undefined) return;
   for (const one of offer.gang === null ? [offer] : [...offer.gang.offers]) {
@@ -255,7 +256,10 @@ export function rescindGang(state: MasterState, { gang }: Offer, effects: Master
   if (other !== undefined) rescindOffer(state, other, effects);
 }
 
-/** DECLINE: recovers the offers with the filters (default: 5 s); unknown offers are ignored. */
+/**
+ * Handles DECLINE: returns the offered resources to the allocator, and sets the call's offer filter (5 s by default).
+ * Unknown offers are ignored.
+ */
 export function decline(
   state: MasterState,
   framework: Framework,
@@ -298,7 +302,10 @@ function recover({ allocator }: MasterState, offers: readonly Offer[], filters: 
   });
 }
 
-/** Sets the timer for the oldest offer. If that offer is removed earlier, the timer is set again when it fires. */
+/**
+ * Sets the timer for the oldest offer's timeout. Removing that offer does not cancel the timer: it fires anyway, and is
+ * then set for the next offer.
+ */
 function armOfferTimer(state: MasterState, effects: MasterEffect[]): void {
   const { offerTimeoutMs } = state.settings;
   if (offerTimeoutMs === undefined || state.offersAtMs !== Infinity) return;

@@ -47,8 +47,8 @@ export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): 
 }
 
 /**
- * After an ACCEPT, releases what is unused of the offers that the scheduler had planned (for jobs, or requests with a
- * duration). Returns the rest of `unused`, which came from ordinary offers.
+ * After an ACCEPT, releases the unused resources of planned offers (offers for jobs, or for requests with a duration).
+ * Returns the rest of `unused`, which came from ordinary offers.
  */
 export function returnPlanned(
   { allocator }: MasterState,
@@ -73,8 +73,8 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Tells the allocator by when each launched task must end. Until now, the allocator has assumed one end time for the
- * whole offer. That time still applies to an executor's resources, since executors have no deadline.
+ * Reports the deadline of each launched task to the allocator. The deadline replaces the end time that the allocator
+ * assumed for the offer as a whole. Executors have no deadline, so their resources keep the offer's end time.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {
   const offeredMs = lastEndOf(planned);
@@ -88,8 +88,8 @@ export function reportEnds(state: MasterState, { framework, agent, planned, limi
 }
 
 /**
- * Tells the allocator when the tasks that an agent has reported will end at the latest, as after a failover. REQUIRES:
- * the allocator already counts their resources.
+ * Restores task deadlines in the allocator from an agent's report, for example after a failover.
+ * REQUIRES: the allocator already counts the resources of these tasks.
  */
 export function recoverEnds(state: MasterState, agent: Agent, reported: readonly ReportedTask[]): void {
   for (const { frameworkId, taskId, limitMs: launchedMs = Infinity } of reported) {

@@ -60,7 +60,10 @@ function newUuid(state: MasterState): Uint8Array {
   return uuid;
 }
 
-/** If the operation has an id, records it as pending and sends it to its agent, which reports its status. */
+/**
+ * Records an operation as pending and sends it to the agent, which will report its status. Does nothing if the
+ * operation has no id.
+ */
 export function requestFeedback(
   state: MasterState,
   framework: Framework,
@@ -127,7 +130,10 @@ export function operationStatusUpdate(
   toFramework(operation.framework, { type: 'UPDATE_OPERATION_STATUS', status }, effects);
 }
 
-/** Adds a reported operation if its framework is known; null otherwise. */
+/**
+ * Starts tracking an operation that an agent has reported. Returns null if the framework is unknown, or if the
+ * operation's id is missing or already in use.
+ */
 function adoptOperation(state: MasterState, agent: Agent, reported: AgentOperation): FeedbackOperation | null {
   const { frameworkId, operationUuid, info, latestStatus } = reported;
   const framework = frameworkId === undefined ? undefined : state.frameworks.get(frameworkId);
@@ -149,7 +155,7 @@ export function reconcileAgentOperations(
   for (const [key, operation] of agent.operations) if (!there.has(key)) sendOperation(operation, effects);
 }
 
-/** The agent is lost: reports its operations to the frameworks. */
+/** Removes the operations of a lost agent, and reports them to their frameworks as unreachable or gone. */
 export function loseOperations(
   agent: Agent,
   to: 'OPERATION_UNREACHABLE' | 'OPERATION_GONE_BY_OPERATOR',
@@ -199,7 +205,7 @@ export function acknowledgeOperation(
   acknowledge(agent, operation.uuid, uuid, effects);
 }
 
-/** RECONCILE_OPERATIONS: sends the status of the requested operations, or of all. */
+/** Handles RECONCILE_OPERATIONS: sends the status of each listed operation. An empty list means all operations. */
 export function reconcileOperations(
   state: MasterState,
   framework: Framework,

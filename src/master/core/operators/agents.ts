@@ -80,8 +80,9 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // The address in `keep` may match both the id's disconnected holder and a machine that asks for the id, as after
-      // a disk was restored. Assume that the operator means the machine that is asking.
+      // Two machines may match the address in `keep`: the disconnected agent that owns the id, and a machine that is
+      // trying to register with that id. This can happen after a disk restore. Assume that the operator means the
+      // latter.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);
@@ -112,8 +113,9 @@ function holderOf(state: MasterState, id: AgentId): Place {
 }
 
 /**
- * Checks whether giving a disputed agent id to the chosen machine could lose data, because that machine lacks a volume
- * or is out of contact. Returns a warning that names the volume and a safe alternative, or null if nothing is at risk.
+ * When several machines use the same agent id, the operator chooses one to keep. That choice can lose data if the
+ * chosen machine lacks a volume or is out of contact. Returns a warning that names the volume and a safe alternative,
+ * or null if nothing is at risk.
  */
 function lossOfOnlyCopy(
   state: MasterState,

@@ -1,7 +1,7 @@
 /**
- * Maintenance: the schedule, and machines that are brought down and up. Agents on scheduled machines have an
- * unavailability, which frameworks see in offers and inverse offers. When a machine goes down, its agents are
- * shut down, also those that register later. Facts: Mesos' maintenance handlers.
+ * Handles the maintenance schedule, and the calls that take machines down and bring them back up. Frameworks see an
+ * agent's maintenance window (its unavailability) in offers and inverse offers. While a machine is down, the master
+ * shuts down its agents, including any that register later. Facts: Mesos' maintenance handlers.
  */
 import type { UnavailabilityMessage } from '../../../protocol/messages/common.js';
 import {
@@ -93,7 +93,7 @@ function updateUnavailability(
   agent.unavailability = unavailability;
 }
 
-/** A machine as JSON, as in Mesos' texts. */
+/** Formats a machine id as JSON, as Mesos does in its error messages. */
 export function printMachine({ hostname, ip }: MachineId): string {
   return JSON.stringify({ ...(hostname === undefined ? {} : { hostname }), ...(ip === undefined ? {} : { ip }) });
 }

@@ -1,7 +1,7 @@
 /**
- * Operator calls. A call is validated with Mesos' texts, then written to the registry if needed, then performed and
- * answered. Status codes: 200 done, 202 accepted, 400 invalid, 404 not found, 409 in use or conflict, 503 temporarily
- * unavailable.
+ * Handles operator calls. Each call is validated, written to the registry if needed, performed and answered. Validation
+ * errors use the same messages as Mesos. Status codes: 200 done, 202 accepted, 400 invalid, 404 not found, 409 in use
+ * or conflict, 503 temporarily unavailable.
  */
 import { MeteError } from '../../../base/errors.js';
 import { UPDATE_ACCESS } from './access.js';
@@ -100,7 +100,7 @@ export function operatorCalled(state: MasterState, request: number, call: Operat
   if (answer !== null) effects.push({ type: 'AnswerOperator', request, ...answer });
 }
 
-/** The registry has stored the operation of a call; `ok` is false if it could not be applied. */
+/** Continues an operator call after its registry write. `ok` is false if the registry could not apply the change. */
 export function operatorStored(
   state: MasterState,
   request: number,

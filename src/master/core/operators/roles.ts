@@ -1,8 +1,9 @@
 /**
- * Weights and quotas. UPDATE_QUOTA sets guarantees and limits of roles atomically, and rescinds offers that exceed a
- * new limit or block a new guarantee. SET_QUOTA and REMOVE_QUOTA are the older calls. These two update the master's
- * list of quotas when the call is accepted, not when it is stored, so that the second of two concurrent calls is
- * rejected.
+ * Handles operator calls for weights and quotas. UPDATE_QUOTA sets the guarantees and limits of roles atomically. It
+ * rescinds offers that exceed a new limit or block a new guarantee.
+ *
+ * The older calls SET_QUOTA and REMOVE_QUOTA update the master's list of quotas before the registry write completes. If
+ * two such calls conflict, the second is therefore rejected.
  */
 import { checkWeight } from '../../../allocator/checks/checks.js';
 import {
@@ -147,7 +148,7 @@ function overcommitment(state: MasterState, configs: readonly QuotaEntry[]): str
   return validateCapacity(guarantees, capacity);
 }
 
-/** The sum of all guarantees with the new quotas, and the capacity of the cluster. */
+/** Returns the cluster's capacity, and the total of all guarantees as it would be after applying `configs`. */
 function guaranteesAndCapacity(
   state: MasterState,
   configs: readonly QuotaEntry[],
@@ -215,8 +216,8 @@ function rescindFor(state: MasterState, config: QuotaEntry, effects: MasterEffec
 }
 
 /**
- * For SET_QUOTA: rescinds offers, agent by agent, to free resources for the new guarantee. It stops once they cover the
- * guarantee, and come from at least as many agents as the role has active frameworks.
+ * Rescinds offers, agent by agent, to free resources for the guarantee in a SET_QUOTA call. Stops once it has freed
+ * enough resources for the guarantee, and at least one agent for each active framework in the role.
  */
 function rescindForGuarantee(state: MasterState, { role, guarantees = {} }: QuotaEntry, effects: MasterEffect[]): void {
   const wanted = quantitiesFromRecord(guarantees);

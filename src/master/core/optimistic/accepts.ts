@@ -30,8 +30,8 @@ export type CallHandler = (
 ) => void;
 
 /**
- * Queues an ACCEPT of optimistic offers. It is first tried once the master has handled its current input. REQUIRES: the
- * offers have passed `validateOffers`.
+ * Queues an ACCEPT of optimistic offers. The master tries to perform it after handling the current input.
+ * REQUIRES: the offers have passed `validateOffers`.
  */
 export function acceptOptimistic(state: MasterState, call: MessageOf<'ACCEPT'>, offers: readonly Offer[]): void {
   const { optimistic, nowMs } = state;
@@ -123,8 +123,8 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
       allocator.preemption.hold(offer, agent.id, available);
       performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
 
-      // The framework has declined whatever it did not use. `performAccept` has set the offer filter only for the part
-      // that was still free, so extend the filter to the part that is now offered to others.
+      // The unused resources of the offer count as declined. `performAccept` has set an offer filter only for those
+      // that were still free. Extend the filter to those that are now offered to other frameworks.
       const rest = { ...offer, resources: offer.resources.minus(needed) };
       if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
       return true;
@@ -143,8 +143,8 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
 }
 
 /**
- * The waiting ACCEPT that a call must not overtake, because the call may refer to that ACCEPT's tasks, executors or
- * operations.
+ * Finds a waiting ACCEPT that must be handled before `call`. The order matters if `call` may refer to the tasks,
+ * executors or operations in that ACCEPT.
  */
 export function acceptBefore({ offerState }: Framework, call: SchedulerCall): WaitingAccept<Offer> | undefined {
   const { accepts, acceptOfTask } = offerState;

@@ -74,9 +74,9 @@ export function noteAge({ flow, nowMs }: MasterState, offer: Offer): void {
 }
 
 /**
- * Records a framework's response to an offer. If a framework that used to hoard offers answers promptly again, its
- * offers get the full exclusive time back. A prompt decline proves this at once. A prompt launch counts only
- * `RECENT_MS` after the last hoarded offer, since hoarding frameworks also launch promptly when they have work.
+ * Records a framework's response to an offer. Offers to a hoarding framework stay exclusive only briefly, and a prompt
+ * response can lift that penalty. A decline lifts it immediately. A launch does so only if the framework has not
+ * hoarded for `RECENT_MS`, since even hoarders launch promptly when they have work.
  */
 export function noteResponse({ nowMs }: MasterState, answered: Offer, isDecline: boolean): void {
   const { framework, madeMs } = answered;

@@ -15,8 +15,8 @@ const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
 /**
- * The time limit for a client's repeated attempt to collect offers for a large task. The attempt ends then even if the
- * client is still below its fair share. Slow frameworks get more time (`extraHoldMs`).
+ * When a client retries collecting offers for a large task, the retry ends after this long, even if the client is still
+ * below its fair share. Slow frameworks get more time (`extraHoldMs`).
  */
 const ATTEMPT_MS = 60_000;
 
@@ -25,9 +25,7 @@ function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): G
   return recipient && optimistic.gatherings.get(recipient);
 }
 
-/**
- * Whether the fair share of the client with this offer is unknown or outdated, so that `reviewShares` must run again.
- */
+/** Whether `reviewShares` must run, because the fair share of this offer's client is unknown or outdated. */
 export function needsReview(state: MasterState, offer: Offer): boolean {
   if (!offer.framework.recipients.has(offer.role)) return false;
 
@@ -36,8 +34,8 @@ export function needsReview(state: MasterState, offer: Offer): boolean {
 }
 
 /**
- * Decides whether an offer that is due to become optimistic stays exclusive, because its client is gathering. If so,
- * the offer is deducted from the amount that the client may still gather.
+ * Decides whether an unanswered offer stays exclusive beyond the usual time, so that its client can gather resources
+ * for a large task. If so, deducts the offer from the amount that the client may still gather.
  */
 export function gather(state: MasterState, offer: Offer): boolean {
   const gathering = gatheringOf(state, offer);
@@ -51,8 +49,8 @@ export function gather(state: MasterState, offer: Offer): boolean {
 }
 
 /**
- * Recomputes how much each client of these frameworks may keep locked in unanswered offers, based on its fair share.
- * Offers that it already keeps are not deducted here; the caller does that with `gather`.
+ * Recomputes, from fair shares, how much each client of these frameworks may lock in unanswered offers. The caller must
+ * then deduct each client's existing offers from that amount by calling `gather`.
  */
 export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framework>): void {
   const { flow, allocator, nowMs } = state;
@@ -89,9 +87,9 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
 
   const extraMs = extraHoldMs(state, framework, backoffMs > 0);
 
-  // A client must stop collecting offers once it has held its full fair share for too long without a launch. Check
-  // again at exactly that time. A later check could miss it: others might have taken part of the share by then, and the
-  // client would seem to be still collecting.
+  // A client must stop collecting offers once it has held its full fair share for too long without a launch. Schedule a
+  // check for exactly that deadline. If the check ran later, other clients might have taken part of the share, and this
+  // client would appear not to have reached it yet.
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS + extraMs;
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
@@ -125,10 +123,10 @@ export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistor
 
 /**
  * The extra time for which a slow framework may keep offers locked while it collects resources for a large task.
+ * - If the framework's fastest answer took between 10 and 60 s, it gets that much extra time.
+ * - If it has never answered, it may keep its offers until the oldest is a minute old.
  *
- * If its quickest answer so far took between 10 and 60 s, that is the extra time. If it has never answered, there is no
- * limit until its oldest offer is a minute old. But on its first attempt to collect, a framework gets extra time only
- * if it has ever tried to launch a task.
+ * The first attempt to collect resources is extended only if the framework has tried to launch a task before.
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
   const { offerState, offerHistory, offers, optimisticOffers } = framework;
@@ -144,10 +142,7 @@ function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: b
   return isSlow && (mayHaveWork || offerHistory.latestTask !== null) ? quickestMs : 0;
 }
 
-/**
- * The time since which a client's tasks and offers together have covered its fair share; Infinity if they do not cover
- * it.
- */
+/** When the client reached its fair share, counting both tasks and offers; Infinity if it is below that share. */
 function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairShare): number {
   let lacking = share.lackingMilli;
   let sinceMs = -Infinity;
@@ -159,9 +154,9 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
       lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
 
-      // Allow some tolerance: resources are handed out in whole tasks, so another client may always be one task ahead.
-      // The fair share counts as reached if the gap is smaller than this offer, and the client already has more than
-      // the weights alone would give it (the gap is below `extraMilli`).
+      // Tolerate a small shortfall: resources are handed out in whole tasks, so another client may always be one task
+      // ahead. The shortfall must be smaller than this offer. It must also be below `extraMilli`, which means that the
+      // client already has more than the weights alone would give it.
       if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }
