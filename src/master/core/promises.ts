@@ -1,4 +1,4 @@
-/** Stores the promised starts of jobs in the registry, so that the next leader keeps them (docs/run/plan.md). */
+/** Stores the promised start times of jobs in the registry, so that they survive a failover (docs/run/plan.md). */
 import type { StoredPromises } from '../../protocol/stored/registry.js';
 import type { MasterEffect } from './events.js';
 import { storeInRegistry } from './registry-writes.js';
@@ -11,14 +11,14 @@ import type { MasterState } from './state.js';
 const PAUSE_MS = 100;
 const CHARACTERS_PER_MS = 100;
 
-/** The size limit of all promises. They are one registry entry, and ZooKeeper accepts about 1 MB in a write. */
+/** Limits the total size of the promises. They share one registry entry, and ZooKeeper caps a write at about 1 MB. */
 const MAX_CHARACTERS = 500_000;
 
 export const NO_PROMISES = JSON.stringify([]);
 
 /**
- * Restores the stored promises after a failover. Each promise is kept while its agents reregister, for at most the
- * total ping timeout.
+ * Restores the promised start times of jobs after a failover. A promise relies on particular agents, so it is kept
+ * while they reregister, but no longer than the total ping timeout.
  */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
@@ -30,8 +30,8 @@ export function recoverPromises({ allocator, settings, promises }: MasterState, 
 }
 
 /**
- * Schedules a registry write of the start times promised to waiting jobs, unless there are none to store or to clear.
- * Call it after each allocation.
+ * Schedules a registry write to save the promised start times of waiting jobs. Does nothing if neither the allocator
+ * nor the registry has any promises. Call it after each allocation.
  */
 export function watchPromises({ allocator, promises, nowMs }: MasterState, effects: MasterEffect[]): void {
   if (promises.isTimerSet || (promises.storedJson === NO_PROMISES && !allocator.queue.hasPromises())) return;

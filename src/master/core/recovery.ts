@@ -17,10 +17,10 @@ import type { MasterState } from './state.js';
 import { storeInRegistry } from './registry-writes.js';
 import { recallVolumes } from './agents/record.js';
 
-/** Mesos' text for requests before recovery. */
+/** The error message, as in Mesos, for a request that arrives before the registry is loaded. */
 export const NOT_RECOVERED = 'Master has not finished recovery';
 
-/** Capabilities of this master; a registry may require a minimum. */
+/** This master's capabilities. The master exits if the registry requires a capability that is not listed here. */
 export const MASTER_CAPABILITIES = ['AGENT_UPDATE', 'AGENT_DRAINING', 'QUOTA_V2'] as const;
 
 /**
@@ -38,7 +38,7 @@ export function rejectBeforeRecovery(state: MasterState, event: MasterEvent, eff
   return true;
 }
 
-/** RegistryRecovered: this master is elected. Throws MeteError (INVALID_SNAPSHOT) for an invalid registry. */
+/** Loads the registry once this master is elected. Throws MeteError (INVALID_SNAPSHOT) if the registry is invalid. */
 export function registryRecovered(
   state: MasterState,
   { registry: snapshot, jobVolumes = [] }: Extract<MasterEvent, { type: 'RegistryRecovered' }>,
@@ -76,7 +76,7 @@ function storeWeights(state: MasterState, effects: MasterEffect[]): void {
   storeInRegistry(state, { type: 'UPDATE_WEIGHTS', weights }, { type: 'weights' }, effects);
 }
 
-/** The reregistration timeout after a failover: marks missing agents unreachable, subject to the rate limit. */
+/** Handles the reregistration timeout after a failover: marks missing agents unreachable, subject to the rate limit. */
 export function recoveryTimedOut(state: MasterState, effects: MasterEffect[]): void {
   const { agentReregisterTimeoutMs, recoveryAgentRemovalLimit: limit } = state.settings;
   const within = `${agentReregisterTimeoutMs / 1000}secs`;

@@ -54,7 +54,7 @@ import { noteIdentity } from './agents/record.js';
 
 type Handler<Owner, Call> = (state: MasterState, owner: Owner, call: Call, effects: MasterEffect[]) => void;
 
-/** Calls on the connection of a framework. */
+/** The handlers for calls from a subscribed framework. */
 const FRAMEWORK_CALLS: {
   readonly [K in Exclude<SchedulerCall['type'], 'SUBSCRIBE'>]: Handler<Framework, MessageOf<K>>;
 } = {
@@ -81,7 +81,7 @@ const FRAMEWORK_CALLS: {
   UPDATE_FRAMEWORK: updateInPlace,
 };
 
-/** Calls on the connection of an agent. */
+/** The handlers for calls from a registered agent. */
 const AGENT_CALLS: {
   readonly [K in Exclude<AgentCall['type'], 'REGISTER_AGENT' | 'REREGISTER_AGENT'>]: Handler<Agent, MessageOf<K>>;
 } = {
@@ -215,9 +215,7 @@ function handleCall(state: MasterState, framework: Framework, call: SchedulerCal
   else accept.laterCalls.push(call);
 }
 
-/**
- * Answers a call on a connection without a subscribed framework or registered agent: the client must register first.
- */
+/** Rejects a call from a framework that has not subscribed, or an agent that has not registered, on this connection. */
 function rejectUnregistered(
   state: MasterState,
   link: LinkRecord,

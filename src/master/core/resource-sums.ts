@@ -3,13 +3,13 @@ import type { Descriptor } from '../../resources/descriptor.js';
 import { type Lot, scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 
-/** Amounts in thousandths by resource name, non-revocable and revocable. */
+/** Amounts in thousandths, by resource name. Revocable and non-revocable resources are summed separately. */
 export interface Sums {
   readonly nonRevocable: Map<string, number>;
   readonly revocable: Map<string, number>;
   /**
-   * The number of shared volumes. They are kept out of the amounts, which would count a volume once for each of its
-   * tasks.
+   * Counts the uses of shared volumes. The amounts above exclude these volumes, because a volume would otherwise be
+   * added once for every task that uses it.
    */
   shared: number;
 }
@@ -33,8 +33,8 @@ function addAmount(amounts: Map<string, number>, name: string, milli: number): v
 }
 
 /**
- * Returns the sums plus the shared volumes, each counted once however many tasks use it. The volumes are taken from
- * `all`, which lists all the summed resources, and is called only if there are shared volumes.
+ * Returns the sums with the shared volumes added. Each volume counts once, even if many tasks use it. `all` must return
+ * all resources that were summed; it is called only if there are shared volumes.
  */
 export function withShared(sums: Sums, all: () => Resources): Sums {
   if (sums.shared === 0) return sums;
@@ -45,7 +45,7 @@ export function withShared(sums: Sums, all: () => Resources): Sums {
   return whole;
 }
 
-/** The resources times `count`; null unless all of them are plain scalars. */
+/** Multiplies the resources by `count`. Returns null unless all are plain scalars, such as unreserved cpus. */
 export function multiplied({ lots }: Resources, count: number): Resources | null {
   if (!lots.every(({ descriptor }) => descriptor.plain)) return null;
   return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
@@ -54,7 +54,7 @@ export function multiplied({ lots }: Resources, count: number): Resources | null
 /** Sums of numeric resources such as cpus, in thousandths: one for each descriptor (name, reservation and so on). */
 type Scalars = Map<string, { readonly descriptor: Descriptor; milli: number }>;
 
-/** Adds a lot to the sums. Returns false, and adds nothing, for ranges, sets and indivisible disks. */
+/** Adds one resource to the sums. Returns false without adding it if it is a range, a set or an indivisible disk. */
 function addScalar(scalars: Scalars, { descriptor, amountMilli }: Lot, times: number): boolean {
   if (descriptor.type !== 'SCALAR' || !descriptor.divisible) return false;
 
@@ -92,7 +92,7 @@ export class ResourceSum {
  */
 export class RunningSum {
   private readonly scalars: Scalars = new Map();
-  /** The ranges, sets and indivisible disks with their reference counts, keyed by their value as text. */
+  /** Reference counts for ranges, sets and indivisible disks. The key is the resource in text form. */
   private readonly others = new Map<string, { readonly lot: Lot; copies: number }>();
   /** The cached sum of `others`; null if it must be recomputed. */
   private ofOthers: Resources | null = Resources.EMPTY;

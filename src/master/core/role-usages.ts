@@ -1,6 +1,6 @@
 /**
- * Stores each role's past resource usage in the registry, so that the role sorter `usage` still has it after a
- * failover.
+ * Stores each role's past resource usage in the registry, so that it survives a failover. The `usage` sorter needs this
+ * history to order roles.
  */
 import type { MasterEffect } from './events.js';
 import { storeInRegistry } from './registry-writes.js';
@@ -13,7 +13,7 @@ function rounded(usage: number): number {
   return Number(usage.toPrecision(6));
 }
 
-/** Writes the past use of roles to the registry, at most once in `INTERVAL_MS`. Call it after each allocation. */
+/** Writes each role's past usage to the registry, at most once per `INTERVAL_MS`. Call it after each allocation. */
 export function storeRoleUsages(state: MasterState, effects: MasterEffect[]): void {
   const { allocator, nowMs, settings } = state;
   if (settings.allocator.roleSorter !== 'usage' || nowMs < state.usagesStoredMs + INTERVAL_MS) return;

@@ -31,13 +31,16 @@ export function warn(effects: MasterEffect[], text: string, fields?: LogFields):
   effects.push({ type: 'Log', level: 'warn', text, ...(fields === undefined ? {} : { fields }) });
 }
 
-/** Records a denied call of a connection in the audit log. */
+/** Records in the audit log that a call on this connection was denied. */
 export function auditDenial(link: LinkRecord, action: string, details: AuditDetails, effects: MasterEffect[]): void {
   const { principal, remote } = link;
   effects.push({ type: 'Audit', entry: { action, principal, remote, result: 'denied', details } });
 }
 
-/** Records a denied call of a framework, under the principal in its FrameworkInfo, which may be unauthenticated. */
+/**
+ * Records in the audit log that a framework's call was denied. The entry names the principal from the FrameworkInfo,
+ * even if that principal was never authenticated.
+ */
 export function auditFrameworkDenial(
   { links }: MasterState,
   { id, link, info: { principal } }: Framework,

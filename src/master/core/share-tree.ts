@@ -1,6 +1,7 @@
 /**
- * A mutable copy of the role tree with the resources that each node holds, for forecasts and preemption. Two clients
- * are ordered by the shares of the nodes at which their paths diverge. Quotas of top-level roles apply.
+ * A mutable copy of the role tree, for forecasts and preemption. It tracks the resources that each node holds, and
+ * checks the quotas of top-level roles. To order two clients, it compares the shares of their branches just below their
+ * common ancestor.
  */
 import { compareSiblings, dominantShare, weightedShare } from '../../allocator/engine/share-order.js';
 import { ancestors, topLevelRole } from '../../resources/role-name.js';
@@ -25,17 +26,17 @@ export class ShareTree {
   private readonly nodes = new Map<string, number>();
   private readonly leaves = new Map<Framework, Map<string, number>>();
   private readonly weights: number[] = [];
-  /** The past use of each node (role sorter `usage`), which is added to its share. */
+  /** Each node's past resource usage. With the `usage` role sorter, this value is added to the node's share. */
   private readonly usages: number[] = [];
   private readonly usageOf = new Map<string, number>();
   private readonly held: number[] = [];
   private readonly tops: TopRole[] = [];
-  /** The cluster's total of each kind; 0 for kinds that are excluded from fair sharing. */
+  /** The cluster's total of each resource; 0 for resources that are excluded from fair sharing. */
   private readonly totals: Amounts;
 
   /**
-   * `pastUse` has each role's historical usage, which the sorter `usage` adds to its share. It is treated as constant,
-   * since it changes too slowly to matter in a forecast.
+   * `pastUse` lists each role's past resource usage, which the `usage` sorter adds to the role's share. The tree treats
+   * these values as constant, since they change too slowly to affect a forecast.
    */
   constructor(
     private readonly state: MasterState,
@@ -88,7 +89,7 @@ export class ShareTree {
     return this.weights[node]!;
   }
 
-  /** The dominant share of these amounts plus, if `node` is given, the resources that the node holds. */
+  /** The dominant share of `amounts`. If `node` is given, the node's resources are added first. */
   shareWith(amounts: readonly number[], node?: number): number {
     if (node === undefined) return dominantShare(amounts, this.totals);
     return dominantShare(
@@ -97,7 +98,7 @@ export class ShareTree {
     );
   }
 
-  /** A copy of what each node holds now, for a simulation to change. */
+  /** Copies the amounts that each node holds, so that a simulation can modify them. */
   copyHeld(): HeldByNode {
     return Float64Array.from(this.held);
   }
@@ -142,9 +143,7 @@ export class ShareTree {
     return true;
   }
 
-  /**
-   * The name of a resource for which a single task of the size `need` already exceeds the role's quota limit, if any.
-   */
+  /** If a single task of size `need` already exceeds the role's quota limit for a resource, returns that resource. */
   forbidden(role: string, need: Amounts): string | undefined {
     const own = this.tops.find(({ node }) => node === this.nodes.get(topLevelRole(role)));
     return own === undefined ? undefined : this.kinds.find((_, kind) => need[kind]! > own.limits[kind]!);

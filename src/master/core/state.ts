@@ -35,7 +35,7 @@ import type { UpdateUuid } from './tasks/update-uuid.js';
 import type { Claimants } from './agents/claimants.js';
 import type { AgentIdentity } from '../../protocol/stored/agent-identity.js';
 
-/** The framework or agent of a connection. */
+/** The framework or agent at the other end of a connection. */
 export type LinkOwner =
   { readonly type: 'framework'; readonly framework: Framework } | { readonly type: 'agent'; readonly agent: Agent };
 
@@ -49,11 +49,11 @@ export interface Framework {
   capabilities: ReadonlySet<string>;
   suppressedRoles: ReadonlySet<string>;
   offerConstraints: OfferConstraintsMessage | null;
-  /** The roles in which the framework has stated its demand. */
+  /** The roles in which the framework has stated its demand, that is, told the master which tasks it wants to run. */
   readonly demandRoles: Set<string>;
   /** Whether the framework submits its work as a queue of requests, as job controllers do. */
   usesQueue: boolean;
-  /** The time limits of jobs that were changed after their tasks had started, by job name. */
+  /** The new time limit of each job whose limit was changed after its tasks had started. The key is the job's name. */
   readonly movedLimits: Map<string, number>;
   /** The framework's connection. Null while it is disconnected; it is then inactive and has no offers. */
   link: LinkId | null;
@@ -86,8 +86,8 @@ export interface Framework {
   readonly offerHistory: OfferHistory;
   readonly offerState: OfferState<Offer>;
   /**
-   * By role: the state for rate-limiting the framework's offers (flow/recipients.ts). There is no entry for a role in
-   * which the framework has said what it needs.
+   * The state that rate-limits offers to the framework, by role (flow/recipients.ts). A role has no entry if the
+   * framework has stated its demand there.
    */
   readonly recipients: Map<string, Recipient>;
   /** When the framework's latest call arrived. */
@@ -162,8 +162,9 @@ export interface Agent {
 }
 
 /**
- * An operation with an id, for which the framework requested feedback. It is in `operations` of its framework and of
- * its agent, or in neither. Only operations/feedback.ts changes these.
+ * An offer operation whose status is reported to the framework, which requests this by giving the operation an id.
+ * `Framework.operations` and `Agent.operations` either both list it, or neither does. Only operations/feedback.ts
+ * changes those maps.
  */
 export interface FeedbackOperation {
   readonly id: OperationId;
@@ -195,8 +196,8 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The allocator returns the offers of a run as one table; this is the table that contains this offer. With it, the
-   * master can hand back declined offers in bulk. Null if the master has since removed resources from the offer.
+   * The table in which the allocator returned this offer, along with the other offers of the same allocation run. The
+   * master uses the table to hand back declined offers in bulk. Null if the master has trimmed the offer.
    */
   readonly rows: OfferRows | null;
   /** The offer's index in `rows`. */
@@ -211,7 +212,7 @@ export interface Offer {
   isOptimistic: boolean;
   /** The gang to which the offer belongs; null if it can be accepted alone. */
   readonly gang: Gang | null;
-  /** Set if the scheduler has made the offer, for a job or a request with a duration. */
+  /** Set if the offer comes from the scheduler, which places jobs and any requests that specify a duration. */
   readonly planned?: PlannedOffer | undefined;
 }
 
@@ -243,7 +244,7 @@ export interface InverseOffer {
  */
 export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid' | 'taskId'>;
 
-/** Fields of a task that only views use. */
+/** The optional fields of a TaskInfo that the master keeps after the launch. */
 export type TaskExtras = Pick<TaskInfo, 'labels' | 'discovery' | 'container' | 'healthCheck' | 'killPolicy' | 'limits'>;
 
 export interface Task extends Listed<Task>, UpdateUuid {
@@ -261,13 +262,14 @@ export interface Task extends Listed<Task>, UpdateUuid {
   /** When the task was launched. */
   startedMs: number;
   /**
-   * When the task released its resources; null until then. Null is used instead of 0 for speed: V8 would lay out the
-   * field as a small integer, and convert all task objects when the first timestamp is stored.
+   * When the task released its resources; null until then. Starting with 0 would be slower: V8 would store the field as
+   * a small integer, and would have to convert all task objects once a timestamp is assigned.
    */
   endedMs: number | null;
   /**
-   * When a master launched the task. Set only for a job's task that this master learned of from an agent, as after a
-   * failover. Its `startedMs` is then on the agent's clock, and cannot be compared with the job's own times.
+   * The launch time by the clock of the master that launched the task. Set only if the task belongs to a job, and this
+   * master learned of it from an agent, for example after a failover. In that case `startedMs` comes from the agent's
+   * clock, so it cannot be compared with the job's timestamps.
    */
   launchedMs: number | null;
   /** How this master learned of the task. Set to null once the task has been passed to the history. */
@@ -276,9 +278,9 @@ export interface Task extends Listed<Task>, UpdateUuid {
   state: TaskState;
   /** The task's status for each change of state. Beyond a limit, the oldest are dropped. */
   statuses: readonly RecordedStatus[];
-  /** State of the last forwarded status, if it needs an acknowledgement. */
+  /** The state in the last status update that was forwarded to the framework, if that update must be acknowledged. */
   updateState: TaskState | null;
-  /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
+  /** Set once a kill is requested, so that the master can resend the kill if the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string; readonly isOfDrain?: boolean } | null;
   /** When the task's `max_completion_time` expires. Set only while the task holds resources. */
   latestEndMs?: number | undefined;
@@ -305,8 +307,8 @@ export interface Reports {
   /** The completed tasks that agents have sent, waiting to be added to their frameworks' `completedTasks`. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
   /**
-   * The completed tasks of jobs that agents have reported, kept until the job controllers fetch them. Null unless the
-   * registry was restored from a backup.
+   * The completed job tasks that agents have reported. They are kept until the job controllers fetch them. Null unless
+   * the registry was restored from a backup.
    */
   ofJobs: Task[] | null;
   isTimerSet: boolean;
@@ -318,7 +320,7 @@ export type AgentTransition = 'REREGISTERING' | 'MARKING_UNREACHABLE' | 'REMOVIN
 /** An agent that is draining or drained. */
 export interface Draining {
   readonly info: DrainInfo;
-  /** When DRAIN_AGENT was sent; null if the agent has not been connected since. */
+  /** When the drain began on the agent; null if the agent has been disconnected ever since the drain was requested. */
   startedMs: number | null;
   /** Whether the end of the drain is being written to the registry. */
   storing: boolean;
@@ -326,7 +328,7 @@ export interface Draining {
 
 /** Agents waiting to be marked unreachable, in order (see `agentRemovalRate`). */
 export interface Removals {
-  /** For each waiting agent: the message that the status updates of its tasks will have. */
+  /** Maps each waiting agent to the message to put in its tasks' status updates. */
   readonly waiting: Map<AgentId, string>;
   /** The earliest time at which the rate limit allows the next agent to be marked unreachable. */
   nextAtMs: number;
@@ -352,11 +354,11 @@ export interface MasterState {
   readonly revokedCertificates: Set<string>;
   /** Time of the current event. */
   nowMs: number;
-  /** Time of the election; null before it. */
+  /** When this master was elected; null until then. */
   electedMs: number | null;
-  /** Whether the registry is recovered; nothing is served before. */
+  /** Whether the registry has been loaded. The master serves no requests until then. */
   isRecovered: boolean;
-  /** The core has requested the end of the process and ignores all events. */
+  /** Whether the core has asked the process to exit. From then on, the core ignores all events. */
   hasExited: boolean;
   readonly links: Map<LinkId, LinkRecord>;
   readonly frameworks: Map<FrameworkId, Framework>;
@@ -366,7 +368,8 @@ export interface MasterState {
   readonly removedFrameworkIds: Set<FrameworkId>;
   /**
    * The registered agents. An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and
-   * `goneAgents`. The registry lists the first two as admitted, and matches these maps unless a write is pending.
+   * `goneAgents`. The registry matches these maps unless a write is pending. Its admitted agents are those in `agents`
+   * and `recoveredAgents`.
    */
   readonly agents: Map<AgentId, Agent>;
   /** Agents by hostname and port. */
@@ -375,11 +378,11 @@ export interface MasterState {
   readonly recoveredAgents: Map<AgentId, AgentInfo>;
   /** The number of admitted agents in the registry when this master was elected. */
   recoveredCount: number;
-  /** The principals to which the ids of agents belong. */
+  /** The principal that owns each agent id. */
   readonly agentPrincipals: Map<AgentId, string>;
   /**
-   * For each agent that is not marked gone: its volumes, and the random tokens that tell its work directory from a
-   * copy. Only agents/record.ts changes this.
+   * The volumes and identity tokens of each agent that is not marked gone. The tokens are random values that
+   * distinguish the agent's work directory from a copy. Only agents/record.ts changes this.
    */
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
@@ -393,7 +396,7 @@ export interface MasterState {
   readonly unreachableOwners: Map<AgentId, Set<FrameworkId>>;
   /** The agents that an operator has marked gone, and when each was marked. Old entries are garbage-collected. */
   readonly goneAgents: Map<AgentId, number>;
-  /** Agents deactivated by operators, including draining agents. None of them is gone. */
+  /** The agents that operators have deactivated, including draining agents. Excludes agents that are marked gone. */
   readonly deactivatedAgents: Set<AgentId>;
   /** The draining and drained agents. Each is also in `deactivatedAgents`. */
   readonly draining: Map<AgentId, Draining>;
@@ -409,7 +412,7 @@ export interface MasterState {
   sendsColumns: boolean;
   /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
-  /** Ended tasks that the master's I/O layer (the shell) has yet to write to the history; null without a history. */
+  /** Ended tasks that the shell (the I/O layer) has yet to write to the task history; null if the history is off. */
   endedTasks: EndedTask[] | null;
   readonly reports: Reports;
   /**
@@ -417,13 +420,16 @@ export interface MasterState {
    * by connection if they report no port.
    */
   readonly registering: Set<LinkId | string>;
-  /** The state change of each agent that is being written to the registry. Only agents/transitions.ts changes this. */
+  /**
+   * Each agent's pending state change, while the registry write is in progress. Only agents/transitions.ts changes
+   * this.
+   */
   readonly transitions: Map<AgentId, AgentTransition>;
   /** What to do after each write to the registry, in the order of the writes. */
   readonly stores: Map<number, Continuation>;
   /** All unanswered offers that are exclusive (no other framework can take their resources), oldest first. */
   readonly offers: Map<OfferId, Offer>;
-  /** The frameworks that tie up resources in exclusive offers which they did not ask for (see `Offer.isForDemand`). */
+  /** The frameworks that hold exclusive offers without having asked for them (see `Offer.isForDemand`). */
   readonly offered: Set<Framework>;
   readonly optimistic: OptimisticState<Agent, Framework, Offer>;
   readonly inverseOffers: Map<OfferId, InverseOffer>;
@@ -445,8 +451,8 @@ export interface MasterState {
   /** When the roles' historical resource usage was last written to the registry. */
   usagesStoredMs: number;
   /**
-   * The state for saving the start times promised to waiting jobs in the registry: the JSON that was last written, and
-   * the earliest time of the next write.
+   * The master saves the promised start times of waiting jobs in the registry. `storedJson` is the last value written,
+   * and `nextMs` is the earliest time of the next write.
    */
   readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
   /** When an extra allocation run will offer newly released resources; Infinity if no such run is scheduled. */

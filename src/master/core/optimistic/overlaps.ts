@@ -1,6 +1,7 @@
 /**
- * A framework must be able to use all of its offers together: on each agent, and within the quota of its role. The
- * allocator counts optimistic offers as free, so this module trims new offers, and finds those that no longer fit.
+ * Ensures that a framework can accept all its offers together, without overcommitting an agent or exceeding quota. The
+ * allocator treats the resources in optimistic offers as free, and may offer them again. This module therefore trims
+ * new offers, and finds optimistic offers that no longer fit.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import {
@@ -20,7 +21,7 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
 type Grantee = Pick<Offer, 'framework' | 'agent' | 'role'>;
 
-/** The free resources of an agent, minus those that are kept for a claim of the scheduler or for a preemptor. */
+/** An agent's free resources, excluding those that the scheduler or a preemption keeps for a waiting request. */
 export function availableOn({ allocator, preemption }: MasterState, agent: Agent): Resources {
   let available = allocator.optimistic.available(agent.id);
   for (const { rooms } of preemption?.running ?? []) {
@@ -54,8 +55,9 @@ export function takenOffers(state: MasterState, agent: Agent): Offer[] {
 }
 
 /**
- * By how much allocating `amounts` to the role would exceed its quota limit, or use up the headroom for other roles'
- * guarantees. It assumes that all other frameworks decline their exclusive offers.
+ * Checks whether quota allows allocating `amounts` to the role, and returns the excess. An allocation must stay within
+ * the role's limit, and leave enough free for other roles' guarantees. The check assumes that all other frameworks
+ * decline their exclusive offers.
  */
 export function beyondQuota(
   state: MasterState,
@@ -78,7 +80,8 @@ export function beyondQuota(
 }
 
 /**
- * By how much a framework's optimistic offers exceed quota, summed over all its roles under the same top-level role.
+ * The amount by which a framework's optimistic offers exceed quota. Offers count together if their roles share a
+ * top-level role with `role`.
  */
 function heldBeyondQuota(state: MasterState, framework: Framework, role: string, except = NO_QUANTITIES): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
@@ -111,9 +114,9 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
 }
 
 /**
- * Finds the framework's optimistic offers on an agent that should be rescinded, and replaced by one larger offer. Each
- * is too small for a task, and many frameworks cannot combine offers. Returns none if the framework has an offer on
- * this agent that does fit a task, since it may be launching that task right now.
+ * Finds offers to replace with one larger offer, because many frameworks cannot combine offers. These are the
+ * framework's optimistic offers on the agent, if each is too small for a task. If any of its offers there is large
+ * enough, the result is empty, since the framework may be launching a task right now.
  */
 export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
@@ -130,8 +133,8 @@ export function fragmentsIn(state: MasterState, { framework, agent, role }: Gran
 }
 
 /**
- * Trims the resources for a new offer, so that the framework could accept it together with the optimistic offers that
- * it already has, without exceeding the agent or its quota. What is cut off returns to the allocator.
+ * Trims a new offer, and returns the excess to the allocator. The framework must be able to accept the new offer
+ * together with its optimistic offers, without overcommitting the agent or exceeding quota.
  */
 export function trimGrant(state: MasterState, to: Grantee, granted: Resources): Resources {
   const { allocator, nowMs } = state;
@@ -153,7 +156,8 @@ export function trimGrant(state: MasterState, to: Grantee, granted: Resources): 
   const trimmed = excess.size === 0 ? disjoint : disjoint.minus(Resources.fromScalars(quantitiesToRecord(excess)));
   recover(disjoint.minus(trimmed));
 
-  // Stop offers to this client for an interval, or the engine would at once repeat the grant that exceeds its quota.
+  // Pause offers to this client for one allocation interval. Otherwise the allocator would immediately make the same
+  // over-quota offer again.
   const recipient = framework.recipients.get(role);
   if (excess.size > 0 && recipient !== undefined) {
     transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);

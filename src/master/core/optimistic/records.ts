@@ -21,9 +21,9 @@ export interface OfferState<Offer> {
   readonly optimistic: AmountsByRole;
   /** The unreserved, non-revocable part of `optimistic`, to which quotas apply. */
   readonly underQuota: AmountsByRole;
-  /** When the framework last held a usable offer beyond the exclusive time; null if it is not known to keep offers. */
+  /** When the framework last left a usable offer unanswered for too long; null if it is not known to hoard offers. */
   keptMs: number | null;
-  /** The framework's shortest response time to an offer that its tasks fit; Infinity before such a response. */
+  /** The framework's fastest response to an offer that was large enough for a task; Infinity if there is none yet. */
   quickestMs: number;
   /** Whether the framework has ever tried to launch tasks on offers that were no longer valid. */
   hasLostLaunch: boolean;
@@ -37,7 +37,10 @@ export interface OfferState<Offer> {
   readonly acceptOfTask: Map<TaskId, WaitingAccept<Offer>>;
 }
 
-/** An ACCEPT of optimistic offers that waits for their resources. Its offers are no longer listed as open. */
+/**
+ * An ACCEPT call that is waiting for the resources of its optimistic offers to become free. These offers are no longer
+ * listed as open.
+ */
 export interface WaitingAccept<Offer> {
   readonly call: MessageOf<'ACCEPT'>;
   /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
@@ -64,8 +67,8 @@ export interface Gathering {
   /** How much more the client may keep in exclusive offers before it has its fair share. */
   leftMilli: number;
   /**
-   * By how much the client may exceed its fair share, since an offer cannot be split. Negative if it must stay below
-   * that share, because clients with smaller shares are waiting.
+   * How far the client may exceed its fair share, given that offers cannot be split. The value is negative if the
+   * client must stay below its fair share because clients with smaller shares are waiting.
    */
   slackMilli: number;
   reviewedMs: number;
@@ -91,7 +94,9 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
   /** The waiting ACCEPT calls of each agent, oldest first. No list is empty. */
   readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
-  /** The agents on which an ACCEPT waits because exclusive offers, on any agent, are using the quota that it needs. */
+  /**
+   * The agents on which an ACCEPT is waiting for quota. Exclusive offers tie up that quota, possibly on other agents.
+   */
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
   readonly changedAgents: Set<Agent>;

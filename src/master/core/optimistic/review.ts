@@ -16,8 +16,8 @@ import { gather, needsReview, reviewShares } from './gathering.js';
 import { offersBeyondQuota, takenOffers } from './overlaps.js';
 
 /**
- * The interval at which optimistic and gathered offers are checked again. The master polls, because it is not notified
- * when fair shares or the scheduler's claims change.
+ * How often the master rechecks long-unanswered offers. It has to poll, because it is not notified when fair shares
+ * change, or when the scheduler claims resources for a waiting request.
  */
 const REVIEW_MS = 1000;
 
@@ -71,8 +71,8 @@ function makeOptimistic(state: MasterState, offer: Offer): void {
 }
 
 /**
- * Retries waiting ACCEPT calls, and rescinds optimistic offers that no longer fit. Call it after each input of the
- * core. `handle` performs the calls that have waited behind an ACCEPT.
+ * Retries waiting ACCEPT calls, and rescinds optimistic offers that no longer fit. Call it after each event that the
+ * core handles. `handle` runs the calls that were queued behind an ACCEPT.
  */
 export function settleOptimistic(state: MasterState, handle: CallHandler, effects: MasterEffect[]): void {
   const { optimistic } = state;

@@ -40,8 +40,8 @@ export interface Candidate extends Victim {
    */
   readonly victimClass: number;
   /**
-   * Like `cost`, the work that killing this victim would waste, but only up to the time at which the preemptor's role
-   * began to starve. The limit on wasted work (`Entitlement.maxCost`) applies only to this part.
+   * The work that killing this victim would waste. Unlike `cost`, it includes only work done before the preemptor's
+   * role became starved. `Entitlement.maxCost` limits this value, not `cost`.
    */
   readonly earlierCost: number;
   /** The resources that the preemptor could use if this victim ended, by agent. */
@@ -57,16 +57,16 @@ export interface Site {
   readonly surplus: Resources;
   /** The amounts that the preemptor can get without new victims: `spare` plus `surplus`. */
   readonly free: Vector;
-  /** The resources that this number of the preemptor's tasks takes on the agent. */
+  /** Returns the resources that the preemptor needs to run this many tasks on the agent. */
   readonly needOf: (tasks: number) => Vector;
   /**
-   * Whether some free resources are off limits to the preemptor, because of quota or because they are GPUs of the wrong
-   * model. If so, it may take only `spare` and the resources that its victims release.
+   * Whether quota or a required GPU model may put some free resources off limits. If so, the preemptor may take only
+   * `spare` and the resources that its victims release.
    */
   readonly isRestricted: boolean;
   /** How many more tasks the request may place on the agent; Infinity without `maxPerAgent`. */
   readonly allowed: number;
-  /** The agent's offers to frameworks without stated demand. A preemption here rescinds them. */
+  /** The agent's offers to frameworks that have not stated their demand. Preempting on this agent rescinds them. */
   readonly offers: readonly Offer[];
   /** The possible victims on the agent, cheapest first. */
   readonly candidates: readonly Candidate[];
@@ -99,8 +99,8 @@ export interface Search {
 export const MAX_PREEMPTIONS = 8;
 
 /**
- * The cost of killing a task is multiplied by this factor if the task already has a preemption notice. That way it is
- * chosen as the victim before a similar task without a notice.
+ * A factor that lowers the cost of killing a task that already has a preemption notice. The search thus prefers that
+ * task to a similar task without a notice.
  */
 const NOTICED_COST = 0.5;
 
@@ -109,8 +109,8 @@ function isStaying(task: Task): boolean {
 }
 
 /**
- * Whether a gang has gained a task since it was selected as a victim. That happens if another task of the gang is
- * launched, or if an agent reregisters with one.
+ * Whether a gang has gained a task since the gang was selected as a victim. The extra task may be newly launched, or
+ * reported by an agent that has reregistered.
  */
 export function hasGrownGang(victims: readonly Victim[]): boolean {
   const members = victims.flatMap(({ tasks }) => tasks).filter((task) => gangOf(task) !== undefined);
@@ -125,15 +125,15 @@ export function hasGrownGang(victims: readonly Victim[]): boolean {
 }
 
 export class Candidates {
-  /** The reasons for which tasks on the examined agents could not be victims. `mete why` shows one. */
+  /** Why tasks on the examined agents were exempt from preemption. `mete why` shows one of these reasons. */
   readonly protections = new Set<Protection>();
   private readonly names: readonly string[];
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
   /**
-   * `restricted` names the resources, such as cpus, of which quota may forbid the preemptor to take more. For these,
-   * the search ignores what is free and unreserved on an agent, and looks for victims that release the amount instead.
+   * `restricted` names the resources, such as cpus, that quota may keep the preemptor from using even if they are free.
+   * The search ignores an agent's free, unreserved amounts of these resources, so victims must release them instead.
    */
   constructor(
     private readonly search: Search,
@@ -172,16 +172,17 @@ export class Candidates {
     const otherGpus = gpus === null ? 0 : spare.amount('gpus') - gpus.free / 1000;
     if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
 
-    // If the request needs a particular GPU model, ignore the GPUs that earlier preemptions leave over, because their
-    // models are unknown.
+    // If the request needs a particular GPU model, ignore surplus GPUs from earlier preemptions: their model is
+    // unknown.
     const surplus = this.search.outlook
       .surplusOn(agent)
       .filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
-    // If a task already fits on this agent but has not started, preempting cannot help (unless it is part of a gang).
-    // The allocator is holding the resources back on purpose, for example for another waiting request.
+    // If a waiting task already fits on this agent, the allocator is holding the resources back on purpose, for example
+    // for another request. Preempting cannot help then. Gangs are the exception, since all their tasks must fit at
+    // once.
     const isWithheld =
       entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
@@ -205,10 +206,7 @@ export class Candidates {
     });
   }
 
-  /**
-   * The resources that the preemptor gains if this task is killed. GPUs count only if they have the model that it
-   * requires.
-   */
+  /** The resources that the preemptor gains if this task is killed. GPUs of the wrong model do not count. */
   private freedBy({ id, framework, agent, resources }: Task): Vector {
     const vector = this.vectorOf(resources);
     const wanted = this.view.sizes.gpusOn(agent!.id)?.model;
@@ -304,7 +302,7 @@ export class Candidates {
       const before = frees.get(task.agent!);
       const vector = this.freedBy(task);
       frees.set(task.agent!, before === undefined ? vector : vector.map((amount, k) => amount + before[k]!));
-      // Add a millisecond, so that the smaller of two tasks that have just started is cheaper.
+      // Add 1 ms, so that tasks that have just started do not all cost 0. Smaller tasks are then still cheaper to kill.
       const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;
       const share = ledger.share(task.resources.scalarQuantities());
       cost += ms * share * (preemption.noticed.has(task) ? NOTICED_COST : 1);

@@ -46,8 +46,8 @@ const MAX_SITES = 250;
 export const MAX_WORK = 10_000;
 
 /**
- * The most victim selections that are tried. If a trial places only some of the tasks, the next selection is for that
- * smaller number of tasks.
+ * How many times a search may select victims. If the trial allocation places only some of the waiting tasks, the search
+ * selects again for that smaller number of tasks.
  */
 const MAX_ATTEMPTS = 3;
 
@@ -69,7 +69,10 @@ export function decide(
   return hasVictims || first === 'no victims' ? second : first;
 }
 
-/** The names of the requested resources that have a quota limit in the preemptor's role, or a guarantee in another. */
+/**
+ * The names of the requested resources that quota restricts: the preemptor's role has a limit on them, or another role
+ * has a guarantee.
+ */
 function restrictedBy({ state }: Search, { role, request }: Entitlement): Set<string> {
   const own = topLevelRole(role);
   const names = [...state.quotas.keys()].flatMap((name) => {
@@ -125,11 +128,11 @@ function lackOf({ protections }: Candidates): Obstacle {
 }
 
 /**
- * Yields the agents to search for victims: those that suit the request, starting where the last search stopped. If the
- * tasks must stay within a group of agents, such as a rack (`near`), each group's agents are yielded together.
+ * Yields the agents that suit the request, starting where the last victim search stopped. If the tasks must stay within
+ * a group of agents, such as a rack (`near`), the agents are yielded group by group.
  *
- * Otherwise promising agents come first, because the caller may stop early. An agent is promising if a task on it still
- * has a notice from a preemption that no longer needs it, or if earlier preemptions will leave enough free for a task.
+ * Without `near`, promising agents come first, because the caller may stop early. An agent is promising if a former
+ * victim there still has its preemption notice, or if earlier preemptions will leave enough resources there for a task.
  */
 function* suitable(
   search: Search,
@@ -206,8 +209,8 @@ function trySelection(
   const calls = state.allocator.preemption;
   const { index, sinceMs } = entitlement.request;
 
-  // The dry run of the allocator ignores `maxPerAgent` and fixed ports, so it could put too many of a job's tasks on
-  // one agent. So if 2 tasks were planned for an agent, show it only the resources for 2 tasks there.
+  // The trial allocation ignores `maxPerAgent` and fixed ports, so it could put too many of a job's tasks on one agent.
+  // To prevent that, limit each agent to the resources for the tasks that were planned there.
   const isExact = sinceMs !== undefined && view.sizes.needOn === null;
   const usable = new Map(
     [...placed].map(([{ agent, spare, surplus }, count]) => {

@@ -102,7 +102,7 @@ export function killVictim(
 ): void {
   const ending = own.endings.get(task);
   if (ending === undefined || !isLive(task)) return;
-  // If the framework is already killing the task, that counts as a preemption only if it has accepted the notice.
+  // A kill that the framework has requested counts as a preemption only if the framework accepted the notice.
   if (task.kill !== null && !isPreempted(task, ending)) return;
   ending.cause = cause;
   ending.killedMs = state.nowMs;
@@ -119,8 +119,8 @@ function isPreempted({ kill }: Task, { killedMs, inverseOffer }: Ending): boolea
 }
 
 /**
- * Records a task's start or checkpoint from a status update. Returns the status to forward, which gets the preemption's
- * reason and message if the task was preempted.
+ * Records a task's start time or checkpoint time from a status update, and returns the status to forward. If the task
+ * was preempted, the returned status says so in its reason and message.
  */
 export function observeStatus(
   state: MasterState,

@@ -1,6 +1,6 @@
 /**
- * The rules that entitle a waiting request to preempt: priority, quota guarantee and fair share. Each says for how many
- * tasks, and which tasks may be victims (docs/run/preemption.md, "When").
+ * The rules that entitle a waiting request to preempt: priority, quota guarantee and fair share. Each rule determines
+ * how many waiting tasks may preempt, and which running tasks may be victims (docs/run/preemption.md, "When").
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
@@ -10,7 +10,7 @@ import { topLevelRole } from '../../../resources/role-name.js';
 import type { Ledger, ShareNode } from './ledger.js';
 import type { Trigger } from './model.js';
 
-/** The number of tasks for which a preemptor may preempt, and the rule (`trigger`) that allows it. */
+/** How many of a request's waiting tasks may preempt, and under which rule (`trigger`). */
 interface Extent extends ClientName {
   readonly trigger: Trigger;
   readonly request: WaitingRequest;
@@ -24,7 +24,7 @@ export interface Entitlement extends Extent {
   readonly sinceMs?: number;
   /** Whether tasks of this role and priority can be victims at all. */
   concerns(role: string, priority: number): boolean;
-  /** Whether these resources may be taken from the role, given what the role holds according to the ledger. */
+  /** Whether these resources may be taken from the role, given the victims that are already selected. */
   allows(role: string, resources: Resources): boolean;
 }
 
@@ -71,8 +71,8 @@ function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boole
 }
 
 /**
- * Preemption by quota, for as many tasks as fit into the role's unmet guarantee. The victims are tasks of other
- * top-level roles that no guarantee protects.
+ * Preemption by quota: a role may preempt for as many tasks as fit into its unmet guarantee. Victims must belong to
+ * another top-level role, and must not be protected by that role's guarantee.
  */
 export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request: WaitingRequest): Entitlement | null {
   const fitting = [...ledger.belowGuarantee(preemptor.role)].flatMap(([name, milli]) => {
@@ -90,8 +90,8 @@ export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request:
 }
 
 /**
- * How many of the request's tasks the role needs to reach the fraction `part` of its fair share, without exceeding the
- * whole fair share.
+ * How many of the request's tasks must start for the role to reach `part` times its fair share. The count is capped so
+ * that the role does not exceed its full fair share.
  */
 function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
@@ -105,12 +105,12 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * Decides whether a role may preempt to get its fair share, and from whom. With `part` = 0.5, a role that holds less
- * than half of its fair share may preempt. Victims come from roles above their fair share, and those roles must keep at
- * least half of theirs. For nested roles, this applies at every level below the common ancestor.
+ * Decides whether a role may preempt to get its fair share, and which tasks may be victims. With `part` = 0.5, a role
+ * may preempt if it holds less than half of its fair share. A victim's role must be above its own fair share, and must
+ * keep at least half of that share. For nested roles, these rules apply at every level below the common ancestor.
  *
- * Killing one large task may take the victim's role below that half. This is allowed if its weighted share stays at
- * least as large as the one that the preemptor will reach.
+ * There is one exception, for large tasks. The victim's role may drop below half if it still ends up with at least the
+ * same weighted share as the preemptor's role.
  */
 export function shareEntitlement(
   ledger: Ledger,

@@ -14,8 +14,8 @@ import { runStage } from './stage.js';
 const CONTINUE_MS = 100;
 
 /**
- * Offers the resources that victims have released to their preemptors, and then runs a normal allocation. For each new
- * offer, records the priority of the request that it serves.
+ * Offers each preemptor the resources that its victims have released, and then runs a normal allocation. Also records
+ * each new offer's priority, which comes from the request that the offer serves.
  */
 export function allocateWithPreemption(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   if (own.running.size > 0) serveRooms(state, own, effects);
@@ -32,8 +32,8 @@ export function allocateWithPreemption(state: MasterState, own: PreemptionState,
 }
 
 /**
- * Runs a preemption check: allocates, then looks for victims for what still does not fit. Checks run periodically, and
- * at the deadline of each notice.
+ * Runs a preemption check: allocates, and then searches for victims if some tasks still do not fit. Checks run
+ * periodically, and whenever a victim's notice period ends.
  */
 export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]): void {
   const { preemption: own, nowMs } = state;
@@ -45,7 +45,8 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
     allocateWithPreemption(state, own, effects);
     watchPromises(state, effects);
 
-    // The allocation may have placed waiting tasks elsewhere. Shrink their preemptions, so that no victim dies in vain.
+    // The allocation may have placed waiting tasks elsewhere. Scale down the preemptions for those tasks, so that no
+    // victim is killed needlessly.
     serveRooms(state, own, effects);
   }
 

@@ -42,9 +42,9 @@ function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inh
 }
 
 /**
- * If this task is the relaunch of a preempted task, returns the record of that task. Tasks are matched by name. Some
- * frameworks give a relaunched task a new name, so the fallback is the first preempted task with the same resources.
- * Jobs reuse their task names, and have no such fallback.
+ * If this task replaces a preempted task, returns the preempted task's record. Tasks are matched by name. Some
+ * frameworks rename a task when they relaunch it, so the fallback is the first preempted task with the same resources.
+ * Jobs need no fallback, because they reuse their task names.
  */
 function inherit(list: Inheritance[], task: TaskInfo, { role, framework }: Offer): Inheritance | undefined {
   const named = list.findIndex((one) => one.role === role && one.name === task.name);

@@ -1,6 +1,6 @@
 /**
- * The ledger: what each role will hold once the running preemptions are complete, and its fair share. A victim search
- * updates it as it selects and discards victims.
+ * The ledger tracks each role's fair share, and the resources that the role will hold once the running preemptions are
+ * complete. A victim search updates the ledger whenever it selects or discards a victim.
  */
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -77,7 +77,7 @@ export class Ledger {
     return this.chains.get(role) ?? [];
   }
 
-  /** The dominant share of amounts. */
+  /** The dominant share of `amounts`: the largest fraction that they make up of any resource in the cluster. */
   share(amounts: Quantities): number {
     return this.tree.shareWith(this.vectorOf(amounts));
   }
@@ -130,7 +130,7 @@ export class Ledger {
     return siblings.reduce((sum, node) => sum + this.shareOf(node), 0);
   }
 
-  /** Divides the share `capacity` among sibling roles by weighted max-min fairness, and then among their children. */
+  /** Computes fair shares: divides `capacity` among sibling roles by weighted max-min fairness, then recurses. */
   private divide(siblings: readonly ShareNode[], capacity: number): void {
     const wants = siblings.map((node) => {
       return { node, share: this.share(node.wanted), weight: this.weightOf(node) };

@@ -17,7 +17,7 @@ import { holdRooms, isComplete, offerRooms, releaseRooms, shrinkRoom } from './r
 import { isLive, priorityOf } from './task-facts.js';
 import { causeText, nameOfRequest } from './text.js';
 
-/** If victims have not ended this long after their grace period, the preemption is abandoned. */
+/** How long the master waits for victims to exit after their grace period, before it abandons the preemption. */
 const TIMEOUT_MS = 60_000;
 
 /**
@@ -101,16 +101,16 @@ export function serveRooms(state: MasterState, own: PreemptionState, effects: Ma
 }
 
 /**
- * Whether the preemption is stuck: it has collected all that it needs on an agent (for a gang, on all its agents), but
- * could not offer it, for example because quota has changed.
+ * Whether the preemption is stuck: its resources are ready but could not be offered, for example because quota has
+ * changed. They are ready once they are fully collected on one agent or, for a gang, on all agents.
  */
 function isRefused({ cause, rooms }: Preemption): boolean {
   return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
 }
 
 /**
- * Scales a preemption down, so that it collects resources for at most `tasks` tasks. It also gives up what it has
- * collected on agents that are lost, inactive or silent.
+ * Scales a preemption down to at most `tasks` waiting tasks. Also releases the resources collected on agents that are
+ * lost, inactive or out of contact.
  */
 function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number): void {
   const isLost = ({ agent, resources }: Room): boolean =>
@@ -126,9 +126,9 @@ function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number)
 }
 
 /**
- * Cancels the preemptions that cannot succeed, and drops victims that the others no longer need. A dropped victim keeps
- * its preemption notice for now, so that another preemption can take it without a new notice period. REQUIRES:
- * `serveRooms` has just run.
+ * Cancels the preemptions that cannot succeed, and drops victims that are no longer needed. A dropped victim keeps its
+ * notice for now, so that another preemption can kill the task without a new notice period. REQUIRES: `serveRooms` has
+ * just run.
  */
 export function reviewPreemptions(state: MasterState, own: PreemptionState, effects: MasterEffect[]): Outlook {
   const killedMsOf = (task: Task): number => own.endings.get(task)!.killedMs ?? Infinity;

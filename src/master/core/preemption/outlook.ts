@@ -1,6 +1,7 @@
 /**
- * The outlook: what the running preemptions will free and take on each agent. A victim may free more than its
- * preemption needs. Later preemptions use that surplus, so eight small jobs displace one large task, and not eight.
+ * The outlook predicts the resources that running preemptions will free and take on each agent. A victim may free more
+ * than its preemption needs, and later preemptions use that surplus. Eight small jobs can thus share the resources of
+ * one large victim, instead of killing one victim each.
  */
 import type { OfRole } from '../../../allocator/preemption/trial.js';
 import { groupBy } from '../../../base/group-by.js';
@@ -25,7 +26,7 @@ export class Outlook {
     for (const task of killed) this.release(task);
   }
 
-  /** What the victims on an agent will free beyond the needs of their preemptors. */
+  /** The resources that the victims on an agent will free in excess of their preemptors' needs. */
   surplusOn(agent: Agent): Resources {
     return this.surplus.get(agent) ?? Resources.EMPTY;
   }
@@ -41,8 +42,8 @@ export class Outlook {
   }
 
   /**
-   * Finds where a preemption can no longer free enough, because it counted on victims that will not be killed after
-   * all. Returns its room (the resources to collect) on each such agent.
+   * Returns the preemption's rooms (the resources to collect on each agent) that can no longer be filled. This happens
+   * if the preemption relied on victims that will not be killed after all.
    */
   hopelessRooms(preemption: Preemption): Room[] {
     const coming = this.comingFor(preemption);

@@ -1,9 +1,9 @@
 /**
- * The in-memory state of preemption. Nothing is stored: what a new leader must know is in the labels of the tasks.
+ * The in-memory state of preemption. None of it is persisted: a new leader gets all it needs from task labels.
  *
- * A preemptor is a client whose tasks do not fit. A preemption frees resources for some of these tasks, and lasts from
- * the choice of victims until the resources are offered. A victim's notice can outlast its preemption, and be reused by
- * another preemption.
+ * A preemptor is a client whose tasks do not fit. A preemption frees resources for some of these tasks. It begins when
+ * the victims are chosen, and ends when the resources are offered. Each victim gets a notice that announces the kill.
+ * If the preemption ends early, another preemption can reuse that notice.
  */
 import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -53,15 +53,15 @@ export interface Room<M extends MasterRecords> {
   tasks: number;
   /** The resources to collect, as determined by the trial allocation. */
   resources: Resources;
-  /** The part of `resources` that has become free, and is reserved for the preemptor. */
+  /** The part of `resources` that has become free, and is set aside for the preemptor. */
   held: Resources;
   /** The resources that were already offered to the preemptor. They are no longer in `resources`. */
   offered: Resources;
   /** The victims that must exit before these resources are free. Some may be victims of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * Which of the agent's already free resources the preemptor may take, on top of what its victims release. Null means
-   * any. It is set only if quota or a required GPU model puts some of them off limits.
+   * The free resources that the preemptor may take in addition to those that its victims release. Null means no
+   * restriction. Set only if quota or a required GPU model puts some free resources off limits.
    */
   readonly allowed: Resources | null;
 }
@@ -114,8 +114,8 @@ export interface Inheritance {
   readonly preemptors: readonly string[];
   readonly lostMs: number;
   /**
-   * Whether a new task has already inherited this record because its size matched, although its name did not. That is
-   * only a guess, so the record is kept in case a task with the right name follows.
+   * Whether a new task with the same size but a different name has already inherited this record. Such a match is only
+   * a guess, so the record is kept in case a task with the right name follows.
    */
   isShared: boolean;
 }
@@ -131,9 +131,9 @@ export interface RoleCounters {
 
 export interface PreemptionState<M extends MasterRecords> {
   readonly settings: PreemptionSettings;
-  /** For each client and priority (`waitKey`): the time since which it has had tasks that do not fit. */
+  /** When each client began to wait with tasks that do not fit, tracked separately for each priority (`waitKey`). */
   waitingSinceMs: ReadonlyMap<string, number>;
-  /** Since when each role with waiting tasks has been below its guarantee, or far below its fair share. */
+  /** For each role with waiting tasks: when it fell below its guarantee, or far below its fair share. */
   starvedSinceMs: ReadonlyMap<string, number>;
   /** The progress and backoff of each victim search. The key (`searchKeyOf`) describes what the waiting tasks need. */
   attempts: ReadonlyMap<string, Attempts>;
@@ -155,7 +155,7 @@ export interface PreemptionState<M extends MasterRecords> {
   readonly names: WeakMap<M['framework'], Map<string, readonly (string | undefined)[]>>;
   /** The preempted tasks of each framework that have not been relaunched yet, oldest first. */
   readonly inheritances: WeakMap<M['framework'], Inheritance[]>;
-  /** The priority of the request for which an offer was made, unless it is 0. */
+  /** Maps each offer to the priority of the request that it serves. Priority 0 is not stored. */
   readonly priorities: WeakMap<M['offer'], number>;
   /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;

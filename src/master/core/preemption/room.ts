@@ -12,7 +12,7 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { countersOf, type Preemption, type PreemptionState, type Room } from './model.js';
 import { isLive, sumOf } from './task-facts.js';
 
-/** The maximum of the exponential backoff for a framework that preempts, and then does not use the offer. */
+/** The longest time for which a framework is barred from preempting after it has left the freed resources unused. */
 const MAX_BACKOFF_MS = 3_600_000;
 
 /** Freed resources on one agent that are about to be offered, and the number of tasks that they are for. */
@@ -27,9 +27,9 @@ export function isComplete({ resources, held }: Room): boolean {
 }
 
 /**
- * The free resources on the room's agent that may now be set aside for the preemptor, up to what it still needs.
- * Resources that are kept for another waiting request are off limits, unless this preemption's victims released them.
- * So a preempted service cannot keep its resources for its own restart.
+ * The free resources on the room's agent that the preemptor still needs and may take now. Resources claimed for another
+ * waiting request are off limits, unless this preemption's victims released them. Without that exception, a preempted
+ * service could keep its resources for its own restart.
  */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
@@ -42,8 +42,8 @@ function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): R
 }
 
 /**
- * Adds newly freed resources to the preemption's rooms, so that no other client is offered them. Returns the rooms that
- * got more resources. Call it before every allocation.
+ * Sets newly freed resources aside for the preemptor, so that they are not offered to other clients. Each agent's
+ * resources go into a `Room`; returns the rooms that grew. Call it before every allocation.
  */
 export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemption): Set<Room> {
   const grown = new Set<Room>();
@@ -71,8 +71,8 @@ function release(state: MasterState, { cause: { framework, role } }: Preemption,
 }
 
 /**
- * Stops collecting resources for the preemptor on these rooms' agents, and returns what was collected to the allocator.
- * For a gang, it stops on all agents, because a gang cannot start in part.
+ * Cancels the preemption on these rooms' agents, and gives the collected resources back to the allocator. If the
+ * preemptor is a gang, all rooms are released, because a gang's tasks must start together.
  */
 export function releaseRooms(state: MasterState, preemption: Preemption, rooms: readonly Room[]): void {
   if (rooms.length === 0) return;
@@ -82,7 +82,7 @@ export function releaseRooms(state: MasterState, preemption: Preemption, rooms: 
   for (const room of released) release(state, preemption, room, room.held);
 }
 
-/** Reduces what a preemption collects on one agent to the resources for `tasks` tasks, and releases the rest. */
+/** Scales a preemption down to `tasks` waiting tasks on one agent, and releases the resources no longer needed. */
 export function shrinkRoom(state: MasterState, preemption: Preemption, room: Room, tasks: number): void {
   const { shortage } = preemption;
   if (tasks <= 0 || shortage.request.gang === true) {
@@ -96,7 +96,7 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers the resources that a preemption has collected to the preemptor.
+ * Offers the preemptor the resources collected for it. Each room holds these resources for one agent.
  *
  * A gang gets its offers only when all its rooms are complete. Any other job gets an offer as soon as one task fits
  * into a room that has just gained resources (`grown`). If quota or the agent's state forbids an offer, the room keeps
@@ -124,7 +124,7 @@ export function offerRooms(
   const ready = rooms.filter((room) => isComplete(room) || (taskClass !== null && grown.has(room) && fitsOne(room)));
   if (ready.length === 0) return;
 
-  // Waiting jobs of a higher tier get the resources first. Otherwise they would at once preempt the new tasks.
+  // Serve waiting jobs of a higher priority tier first. Otherwise they would immediately preempt the new tasks.
   const above = taskClass === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
   const higher = new Set(above.map((portion) => portion.shortage).filter((one) => one.request.gang !== true));
   for (const room of ready) {
@@ -132,7 +132,7 @@ export function offerRooms(
   }
 }
 
-/** Offers what a preemption has collected on one agent to the waiting requests of `taker`, in scheduling order. */
+/** Serves the waiting requests of `taker` in scheduling order, by offering them the resources collected in `room`. */
 function fillRoom(
   state: MasterState,
   preemption: Preemption,
@@ -179,8 +179,8 @@ function allowedIn(
 }
 
 /**
- * Offers resources that a preemption has collected to the preemptor. A new trial allocation first determines how much
- * of them it may still get. Returns the number of tasks for which offers were made.
+ * Offers the preemptor the resources collected for it. A new trial allocation first checks how much the preemptor may
+ * still get. Returns the number of tasks that the offers cover.
  */
 function offerParts(
   state: MasterState,
@@ -200,8 +200,8 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // For the quota check of this dry run, treat the resources set aside for preemptors as released. Otherwise a role
-    // would be charged both for them and for victims that have yet to exit, and could seem to exceed its limit.
+    // In the trial's quota check, treat the resources set aside for preemptors as released. Otherwise a role could seem
+    // to exceed its limit, because it would be charged both for these resources and for victims that are still running.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),
@@ -228,9 +228,9 @@ function offerParts(
 }
 
 /**
- * Guards against frameworks that preempt and then ignore the offer: starts a backoff during which the framework may not
- * preempt again. Launching a task on the offer cancels the backoff. Each backoff is longer than the last, but offers
- * made during a backoff do not count as a new one.
+ * Guards against frameworks that preempt and then ignore the offer. Starts a backoff during which the framework may not
+ * preempt again; launching a task on the offer cancels the backoff. The delay grows with each consecutive backoff. An
+ * offer made during a backoff restarts the timer, but does not increase the delay.
  */
 function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
   const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
@@ -241,13 +241,13 @@ function expectUse({ nowMs }: MasterState, { freed, unused, settings }: Preempti
   unused.set(offer.framework, { count, untilMs: nowMs + delayMs, offer });
 }
 
-/** Until when a framework may not preempt, because it has left the offer from its last preemption unused. */
+/** When the framework may preempt again, if it left the offer from its last preemption unused; otherwise 0. */
 export function barredUntilMs({ unused }: PreemptionState, framework: Framework): number {
   const last = unused.get(framework);
   return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;
 }
 
-/** The resources of an agent that are set aside but not yet offered: in rooms of preemptors, or gathered for gangs. */
+/** The resources on an agent that are set aside for preemptors or waiting gangs, but have not been offered yet. */
 export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
   const inRooms = [...(preemption?.running ?? [])].flatMap(({ cause: { framework, role }, rooms }) => {
     if (frameworks.get(framework.id) !== framework) return [];

@@ -1,6 +1,6 @@
 /**
- * Selects victims greedily: places the preemptor's tasks one by one, each on the agent where that loses the least work.
- * On each agent, branch and bound finds the cheapest set of victims.
+ * Selects victims greedily. The preemptor's tasks are placed one by one, each on the agent whose victims would lose the
+ * least work. A branch-and-bound search finds the cheapest set of victims on each agent.
  */
 import { Heap } from '../../../base/heap.js';
 import type { Agent } from '../state.js';
@@ -22,7 +22,7 @@ export interface Selection extends Price {
   /** The number of the preemptor's tasks on each chosen agent. */
   readonly placed: ReadonlyMap<Site, number>;
   readonly tasks: number;
-  /** Whether victims were left out because they cost more than the entitlement allows. */
+  /** Whether any victims were rejected because killing them would waste more work than `Entitlement.maxCost` allows. */
   readonly isLimited: boolean;
 }
 
@@ -30,7 +30,10 @@ interface Cover extends Price {
   readonly victims: readonly Candidate[];
 }
 
-/** Branch and bound stops after this many steps, plus two for each candidate, and returns the best set so far. */
+/**
+ * The step limit of the branch-and-bound search, which gets two extra steps per candidate. At the limit, the search
+ * returns the best set of victims found so far.
+ */
 const MAX_STEPS = 2000;
 
 const CLASSES = [0, 1, 2];
@@ -131,8 +134,8 @@ export function select(
       if (free.has(agent)) free.set(agent, plus(free.get(agent)!, vector, sign));
     }
   };
-  // The heap starts with a lower bound of each agent's cost. The expensive exact cost is computed only when an agent
-  // reaches the top, which most never do.
+  // Computing an agent's exact cost is slow, so the heap starts with lower bounds. The exact cost is computed only when
+  // an agent reaches the top of the heap. Most agents never do.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
   // `Entitlement.maxCost` is a limit for each waiting task. For a gang, the limits of all its tasks are added up.
@@ -164,7 +167,8 @@ export function select(
       if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, victimClass: 0, cost: 0 });
   }
   for (const { role, resources } of victims) ledger.change(role, resources, 1);
-  // Spare any victim that is no longer needed because victims chosen after it free enough. Try the most valuable first.
+  // A later victim may free so much that an earlier victim is no longer needed. Spare such victims, starting with the
+  // most valuable.
   for (const victim of [...victims].sort((a, b) => b.victimClass - a.victimClass || b.cost - a.cost)) {
     release(victim, -1);
     if ([...victim.frees.keys()].some((agent) => free.get(agent)?.some((amount) => amount < 0))) release(victim, 1);

@@ -12,18 +12,19 @@ export interface PreemptionSettings {
   /** A role below this fraction of its fair share may preempt roles above their fair share. 0 turns this rule off. */
   readonly fairShare: number;
   /**
-   * Limits the work that fair-share preemption may waste. With 1, a task whose role has been starved for 10 minutes may
-   * preempt a task of equal size that had done up to 10 minutes of unsaved work when the starvation began.
+   * Limits the work that fair-share preemption may waste. Suppose the value is 1, and a role has been starved for 10
+   * minutes. Its task may then preempt a task of equal size with up to 10 minutes of unsaved work. Only work done
+   * before the starvation began counts.
    */
   readonly maxLoss: number;
   /**
-   * The roles, with their descendants, whose tasks may use labels to protect themselves from preemption. Default: all
+   * Only tasks in these roles and their descendants may protect themselves from preemption with labels. Default: all
    * roles.
    */
   readonly protectedRoles?: readonly string[];
 }
 
-/** The default settings, which are also those of the flags of `mete master`. */
+/** The default settings. The flags of `mete master` use the same defaults. */
 export const PREEMPTION_DEFAULTS = {
   waitMs: 30_000,
   noticeMs: 10_000,

@@ -1,6 +1,7 @@
 /**
- * The main loop of a preemption check, like PostFilter in kube-scheduler (docs/internals/preemption.md). It takes the
- * tasks that do not fit in fair-share order, and selects victims for those that no running preemption covers.
+ * The main loop of a preemption check, like PostFilter in kube-scheduler (docs/internals/preemption.md). In fair-share
+ * order, it selects victims for the waiting tasks that do not fit. It skips a task if a preemption is already freeing
+ * resources for it.
  */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage } from '../../../allocator/preemption/shortages.js';
@@ -23,14 +24,15 @@ import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
 import { entitlementsOf, lowestPriorities, mayGetRights, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
-/** The fixed cost of a victim search. For the work limit, it counts like examining this many agents or tasks. */
+/** Each victim search uses up this much of `MAX_WORK` as fixed overhead. Examining one agent or task uses up 1. */
 const WORK_PER_SEARCH = 150;
 
 /** The maximum backoff after failed searches, in check intervals. */
 const MAX_BACKOFF = 16;
 
 /**
- * Starts preemptions for the waiting tasks. Returns `cut` if it stops at the work limit, to keep the master responsive.
+ * Starts preemptions for the waiting tasks. To keep the master responsive, it stops early at the work limit
+ * (`MAX_WORK`), and then returns `cut`.
  */
 export function runStage(
   state: MasterState,
@@ -69,8 +71,8 @@ export function runStage(
 }
 
 /**
- * Creates the context for the victim searches of one preemption check. Its fields are computed on first use, because
- * that reads all agents or tasks, and most checks never need them.
+ * Creates the context for the victim searches of one preemption check. Fields that require a scan of all agents or
+ * tasks are computed lazily, because most checks never need them.
  */
 function searchOf(state: MasterState, own: PreemptionState, outlook: Outlook, shortages: readonly Shortage[]): Search {
   const wanted = own.settings.fairShare === 0 ? null : state.allocator.preemption.wantedByRoles(shortages);
@@ -98,11 +100,11 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
 }
 
 /**
- * Returns the groups of waiting tasks for which to search for victims now: those that may preempt, and are not backing
- * off after a failed search.
+ * Returns the groups of waiting tasks that are due for a victim search. A group is due if it may preempt, and is not
+ * backing off after a failed search.
  *
- * The backoff is ignored while some task has a notice from a preemption that no longer needs it. A search can then pick
- * that task before its notice is withdrawn.
+ * The backoff is ignored while any former victim still has its preemption notice. This lets a search pick that task
+ * again before the notice is withdrawn.
  */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;
@@ -134,8 +136,8 @@ function tasksWithRoomComing(state: MasterState, own: PreemptionState, shortage:
 }
 
 /**
- * Describes which agents the request may use, and for how many tasks. Preemptions in progress count: if `maxPerAgent`
- * is 3, and resources for 2 of its tasks are already being freed on an agent, only 1 more may go there.
+ * Describes which agents the request may use, and for how many tasks. Running preemptions are taken into account. For
+ * example, if `maxPerAgent` is 3 and resources for 2 tasks are being freed on an agent, only 1 more task may go there.
  */
 function viewFor({ state, preemption: own }: Search, shortage: Shortage): RequestView {
   const view = state.allocator.preemption.view(shortage, shortage.request.index);
@@ -149,8 +151,8 @@ function viewFor({ state, preemption: own }: Search, shortage: Shortage): Reques
 }
 
 /**
- * Tries the entitlements in order, and starts a preemption with the first for which victims are found. Returns the
- * number of waiting tasks that the preemption serves. If all searches fail, delays the next search (backoff) and
+ * Searches for victims under each entitlement (a rule that allows preempting) in turn. Starts a preemption as soon as a
+ * search succeeds, and returns the number of waiting tasks that it serves. If all searches fail, starts a backoff and
  * returns 0.
  */
 function preemptFor(

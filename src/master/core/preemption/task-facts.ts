@@ -31,7 +31,7 @@ function numberOf(text: string | undefined): number | null {
   return text !== undefined && NUMBER.test(text) ? Number(text) : null;
 }
 
-/** The current priority of a task. For a job it comes from the queue, since it can change while the task runs. */
+/** A task's current priority. A job's priority can change while its tasks run, so it is read from the queue. */
 export function priorityOf({ allocator }: MasterState, task: Task): number {
   const client = { frameworkId: task.framework.id, role: task.role };
   return allocator.queue.priorityOfTask(client, task.name) ?? numberOf(labelOf(task, 'priority')) ?? 0;
@@ -52,14 +52,12 @@ export function inheritedMs(task: Task): number {
   return 1000 * Math.max(0, numberOf(labelOf(task, 'lostSeconds')) ?? 0);
 }
 
-/** The preemptors for which earlier runs of the task were preempted. */
+/** The preemptors that displaced earlier runs of this task. */
 export function formerPreemptors(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
-/**
- * The entry for a preemptor in the label `preemptedFor`. The text is for people; the master only counts the entries.
- */
+/** Formats a preemptor as an entry of the `preemptedFor` label. The master only counts entries; people read them. */
 export function preemptorLabel({ frameworkId, role, request, name }: Cause): string {
   return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
 }
@@ -109,8 +107,8 @@ export function progressOf(
 }
 
 /**
- * Records the time of a checkpoint if the status reports one. Call this before storing the status: storing it
- * overwrites the previous status with the same state, whose timestamp may still be needed here.
+ * Records the checkpoint time if the status reports a checkpoint. Call this before storing the status. The new status
+ * replaces any previous status with the same state, and this function may still need the old timestamp.
  */
 export function noteProgress(preemption: PreemptionState, task: Task, status: TaskStatus, nowMs: number): void {
   const known = progressOf(preemption, task, nowMs);

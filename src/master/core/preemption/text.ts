@@ -12,7 +12,7 @@ const UNITS = [
   ['minutes', 60],
 ] as const;
 
-/** Keeps the names of the requests that a framework has stated in a role. */
+/** Records the names that a framework has given its requests in a role, for use in preemption messages. */
 export function noteNames(
   { names }: PreemptionState,
   framework: Framework,

@@ -54,8 +54,8 @@ function progressText({ victims, rooms, isKilled, deadlineMs }: Preemption, nowM
 }
 
 /**
- * A waiting request's place in line: its group of equal tasks that do not fit (`shortage`), and how many tasks of that
- * group are ahead of it (`before`).
+ * A waiting request's place in line. The line is `shortage`, a group of equal tasks that do not fit. `before` is the
+ * number of tasks ahead of the request.
  */
 interface Position {
   readonly shortage: Shortage;
@@ -63,10 +63,7 @@ interface Position {
   readonly sinceMs: number;
 }
 
-/**
- * Finds a request's place in line among the tasks that do not fit. If `request` is null, it takes the first waiting
- * request.
- */
+/** Finds a request's place in line among the tasks that do not fit. A null `request` means the first in line. */
 function positionOf(
   { allocator }: MasterState,
   shortages: readonly Shortage[],
@@ -126,7 +123,10 @@ export function isPreempting({ preemption }: MasterState, framework: Framework, 
   );
 }
 
-/** The lines of `mete why` about preemption for a framework in these roles, or only for `request` if that is given. */
+/**
+ * Explains for `mete why` whether the framework can preempt in each of these roles. If `request` is given, the
+ * explanation covers only that request.
+ */
 export function preemptionReasons(
   state: MasterState,
   framework: Framework,
@@ -141,9 +141,9 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // `position` is null if the request is not a candidate for preempting. For an ordinary framework, that means an
-    // earlier request of its own comes first, so say that. For a job, it means that no agent could ever run the job, so
-    // preemption is not worth mentioning.
+    // `position` is null if the request is not in line to preempt. For an ordinary framework, this means that another
+    // of its requests comes first, so report that. For a job, it means that no agent could ever run the job, so say
+    // nothing about preemption.
     const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

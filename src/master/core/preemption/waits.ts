@@ -40,8 +40,8 @@ function againstOwnRole(search: Search, shortage: Shortage, request: WaitingRequ
 }
 
 /**
- * Records since when each client has had tasks that do not fit, and since when each role has been starved. Entries that
- * no longer apply are dropped.
+ * Records when each client began to wait with tasks that do not fit, and when each role became starved (fell below its
+ * guarantee, or far below its fair share). Drops entries that no longer apply.
  */
 export function noteWaits(search: Search, shortages: readonly Shortage[]): void {
   const { state, preemption: own } = search;
@@ -49,9 +49,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // While a preemption is in progress for a role, keep treating the role as starved (below its guarantee or fair
-  // share). It cannot be checked now: its waiting tasks would be counted twice, since they already count as running
-  // too.
+  // A starved role (one below its guarantee or fair share) stays marked as starved while a preemption runs for it.
+  // Rechecking the role now would count its waiting tasks twice, because the ledger already counts them as running.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -59,8 +58,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
     const { role, request, taskClass } = shortage;
     const key = waitKey(shortage);
 
-    // After a failover, jobs should not have to wait all over again before they may preempt. With -Infinity, only their
-    // submission times count.
+    // After a failover, jobs should not have to wait all over again before they may preempt. Storing -Infinity means
+    // that each job's wait is measured from its submission.
     waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && taskClass !== null ? -Infinity : nowMs));
     if (!starved.has(role) && againstOtherRoles(search, shortage, request).length > 0) {
       starved.set(role, own.starvedSinceMs.get(role) ?? nowMs);
@@ -72,8 +71,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
 }
 
 /**
- * Returns the grounds on which these waiting tasks may preempt now, in the order to try them: quota, fair share,
- * priority. Each allows preempting for at most `tasks` tasks, except that a gang is always taken whole.
+ * Returns the rules under which these waiting tasks may preempt now, in the order to try them: quota, fair share,
+ * priority. Each result covers at most `tasks` waiting tasks, except that a gang is never split.
  */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
@@ -102,8 +101,8 @@ export function mayGetRights(search: Search, role: string, priority: number): bo
 }
 
 /**
- * Describes which running tasks these waiting tasks could eventually preempt; null if none. It ignores the obstacles
- * that pass with time: the wait before a preemption, and the victims' minimum run times.
+ * Describes the running tasks that this group of waiting tasks could eventually preempt; null if there are none.
+ * Temporary obstacles are ignored: the wait before a preemption, and the victims' minimum run times.
  */
 export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const { state, preemption: own } = search;
@@ -132,8 +131,8 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
 }
 
 /**
- * How many of the waiting tasks are not worth preempting for, because the scheduler has promised to start them soon
- * anyway: at most `waitMs` after a preemption's notice period would end.
+ * Counts the waiting tasks that need no preemption, because the scheduler has promised to start them soon anyway.
+ * "Soon" means within `noticeMs + waitMs` from now.
  */
 export function tasksStartingSoon({ allocator, preemption, nowMs }: MasterState, shortage: Shortage): number {
   const { noticeMs, waitMs } = preemption!.settings;
