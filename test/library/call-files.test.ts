@@ -127,3 +127,19 @@ test('a call is rejected if a large file changes before it is packed', async (t)
   writeFileSync(path, 'other');
   await assert.rejects(shared, { value: path, reason: /changed after the call/ });
 });
+
+test('each call of a sweep has its own value, in a small tree and in a large one', async (t) => {
+  for (const size of ['1K', '9M']) {
+    const cwd = temporaryFolder(t);
+    execSync(`truncate -s ${size} model`, { cwd });
+    const files = packingLater();
+    t.after(() => files.close());
+
+    const calls = ['1', '2', '3'].map(async (value) => {
+      writeFileSync(join(cwd, 'settings'), `value=${value}`.padEnd(1000));
+      const { uris } = await files.share([cwd], 'function');
+      return /value=(\d)/.exec(uris[0]!.value)?.[1];
+    });
+    assert.deepEqual(await Promise.all(calls), ['1', '2', '3']);
+  }
+});

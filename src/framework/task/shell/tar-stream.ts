@@ -45,7 +45,7 @@ function headerOf(name: Buffer, type: string, mode: number, bytes: number, targe
   // The checksum counts its own field as spaces.
   header.fill(' ', 148, 156);
   let checksum = 0;
-  for (const byte of header) checksum += byte;
+  for (let at = 0; at < BLOCK_BYTES; at++) checksum += header[at]!;
   octal(checksum, 148, 6);
   header[154] = 0;
   return header;
