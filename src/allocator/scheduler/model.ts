@@ -126,7 +126,7 @@ export interface Shape {
   readonly gangSize: number;
   readonly maxPerAgent: number;
   readonly isService: boolean;
-  /** Whether the tasks may be protected from preemption when they start. */
+  /** Whether the scheduler must assume that the new tasks cannot be preempted. */
   readonly isProtected: boolean;
   /**
    * A bit mask (`AgentBar`) of the agent properties that the request's framework cannot work with, such as a remote
@@ -271,7 +271,7 @@ export interface Estimate {
   readonly startMs: number;
   readonly tasks: number;
   readonly rows: readonly Row[];
-  /** Whether other waiting requests are expected to start on these agents first. */
+  /** Whether other waiting requests are expected to start before this request, on the agents in `rows`. */
   readonly isAfterOthers: boolean;
 }
 
@@ -289,7 +289,7 @@ export interface SchedulerCache {
   readonly isSpecial: readonly boolean[];
   /** All agent rows, in the order in which agents are tried. */
   rows: readonly Row[];
-  /** The agent rows by the index of their agent. */
+  /** The cached state of each agent. The key is the agent's index in the allocator. */
   readonly rowOf: Map<number, Row>;
   /** The number of agents with reservations. */
   reservedRows: number;

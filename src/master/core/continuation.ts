@@ -1,4 +1,4 @@
-/** What the master does after a write to the registry. */
+/** A continuation describes the step that the master takes once a particular registry write has completed. */
 import type { LinkId } from '../../base/core.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';

@@ -31,8 +31,8 @@ export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
 }
 
 /**
- * The weighted share of a role or client, including its past usage. Unanswered offers count only as far as tasks could
- * use them (open-offers.ts).
+ * The weighted share of a role or client, including its past usage. Only the usable part of an unanswered offer adds to
+ * the share; memory without cpus does not (open-offers.ts).
  */
 export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
   const share = readNode(state, node)[0]!;

@@ -127,7 +127,7 @@ export class QueueTable {
    * update.
    */
   readonly waiting = new Set<QueuedRecord>();
-  /** Records that were added, changed or removed since the last run. */
+  /** The requests that were added, changed or removed since the scheduler last updated its cache. */
   readonly changed = new Set<QueuedRecord>();
   /** The `waiting` requests for which resources are kept after a task has ended. */
   readonly keepers = new Set<QueuedRecord>();

@@ -81,7 +81,7 @@ export function isFeasible(cache: SchedulerCache, taskClass: TaskClass): boolean
 }
 
 /**
- * Explains the planned start of the request with this id or, without an id, of the client's first waiting request.
+ * Explains the planned start of a request. If `id` is undefined, picks the client's first waiting request.
  * Returns null if no such request waits.
  */
 export function* explainPlan(

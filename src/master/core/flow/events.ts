@@ -51,7 +51,7 @@ export class Events {
     this.state.allocator.steering.setLimits(recipient.client, Math.max(0, size - event.offered), 0);
   }
 
-  /** Offers these agents to the clients in fair-share order. Null stands for all agents. */
+  /** Makes offers of these agents to the frameworks, in fair-share order. Null stands for all agents. */
   visit(cycle: SteeredCycle, agents: AgentSet | null, allowsOverdraft = false): void {
     const firstRow = cycle.offers.count;
     cycle.visit(agents, allowsOverdraft);

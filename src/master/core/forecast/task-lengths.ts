@@ -8,8 +8,8 @@
  */
 
 /**
- * Task ages are grouped into intervals, like histogram buckets. Each is 9 % wider than the last, up to an age of 13
- * years.
+ * Task ages are grouped into the buckets of a logarithmic histogram. Each doubling of the age has 8 buckets, and 32
+ * doublings cover 100 ms to 13 years.
  */
 const PER_DOUBLING = 8;
 const FIRST_MS = 100;

@@ -26,7 +26,7 @@ export class Outlook {
     for (const task of killed) this.release(task);
   }
 
-  /** The resources that the victims on an agent will free in excess of their preemptors' needs. */
+  /** The resources that the victims on an agent will free, minus the resources that their preemptors need. */
   surplusOn(agent: Agent): Resources {
     return this.surplus.get(agent) ?? Resources.EMPTY;
   }

@@ -50,8 +50,8 @@ export interface ViewList {
    * Returns the long lists nested in an item, such as a framework's offers, so that they can be serialized in chunks
    * too. `inside` is null if items have no such lists.
    *
-   * REQUIRES: unless `inside` is null, `batch` is 1 and the nested lists are the item's first protobuf fields, in
-   * order.
+   * REQUIRES: if `inside` is set, then `batch` must be 1. The nested lists must then also be the item's first protobuf
+   * fields, in order.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }
