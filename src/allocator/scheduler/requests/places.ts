@@ -2,9 +2,9 @@
  * When a job's instance ends and will restart, its resources are kept free. These resources are the instance's
  * **place** (docs/run/queue.md, law 8). Only this file changes places. The code for claims and preemption reads them.
  *
- * A place is recorded under the id of the ended task, and lasts as long as the framework's request lists that id. The
- * request may still list the task as running, because the framework may not have heard of the end yet. While the job
- * has an unanswered offer on the same agent, that offer holds the resources instead.
+ * The job controller sends the ids of a job's running and restarting tasks with each request. A place belongs to the id
+ * of the ended task, and lasts as long as the controller sends that id in either list. While the job has an unanswered
+ * offer on the same agent, that offer holds the resources instead.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 

@@ -38,8 +38,8 @@ export class Budget {
    */
   depth = Infinity;
   /**
-   * `base` divided by the number of clients, in offers per second. On a REVIVE, a client gets this many extra tokens
-   * for each second since its previous REVIVE.
+   * One client's equal part of the fixed budget, in offers per second. On a REVIVE, a client gets this many extra
+   * tokens for each second since its previous REVIVE.
    */
   basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();

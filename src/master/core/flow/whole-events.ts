@@ -4,7 +4,7 @@
  * host, or enough agents at once.
  *
  * A client that declines many small events has offer filters that expire at different times. If the client uses no
- * offers, the master pauses its offers until all those filters have expired.
+ * offers, the master pauses its offers until all those filters have expired, so that one event can contain all agents.
  */
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';

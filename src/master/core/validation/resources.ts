@@ -322,8 +322,8 @@ const recent: { list: ResourceList; value: Resources }[] = [
 ];
 
 /**
- * Converts resources that passed `validateResourceList`, or returns why mete cannot represent them. The cache compares
- * lists by identity, since messages are immutable.
+ * Turns a list that passed `validateResourceList` into `Resources`, or returns why mete cannot represent it. The last
+ * two results are cached by the identity of the list, since messages are immutable.
  */
 export function toResources(resources: ResourceList): Resources | string {
   if (resources === undefined || resources.length === 0) return Resources.EMPTY;
