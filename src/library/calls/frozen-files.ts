@@ -9,21 +9,13 @@ import { MIB } from '../../base/size.js';
 import type { PathStamps } from '../../framework/task/shell/path-stamps.js';
 import { Spool } from '../../framework/task/shell/spool.js';
 import { tarEntry } from '../../framework/task/shell/tar-stream.js';
-import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
+import type { TreeEntry } from '../../framework/task/shell/tree-entry.js';
 
 const COPIED_BYTES = 64 * MIB;
 /** A file that has changed within this time, such as a log, is copied whatever its size. */
 const RECENT_MS = 2000;
-/** Packing keeps about this much in memory anyway, so the copies of a smaller tree need no temporary file. */
-const SMALL_TREE_BYTES = 8 * MIB;
 
-/** The copy can be read once, which frees its memory. */
-function copiedToMemory(entry: TreeEntry): TreeEntry {
-  const pieces = [...tarEntry(entry)];
-  return { ...entry, archived: () => pieces.splice(0) };
-}
-
-function copiedToSpool(entry: TreeEntry, spool: Spool): TreeEntry {
+function copied(entry: TreeEntry, spool: Spool): TreeEntry {
   const readers = Array.from(tarEntry(entry), (piece) => spool.add(piece));
   return {
     ...entry,
@@ -46,14 +38,12 @@ function checked(entry: TreeEntry, stamps: PathStamps): TreeEntry {
   };
 }
 
-/** `stamps` must have the paths of the entries. `pack` may read each only once. Throws MeteError INVALID_ARGUMENT. */
+/** `stamps` must have the paths of the entries. Throws MeteError INVALID_ARGUMENT. */
 export async function withFrozen<T>(
   entries: readonly TreeEntry[],
   stamps: PathStamps,
   pack: (frozen: readonly TreeEntry[]) => Promise<T>,
 ): Promise<T> {
-  if (bytesOfEntries(entries) <= SMALL_TREE_BYTES) return pack(entries.map(copiedToMemory));
-
   const nowMs = Date.now();
   const files = entries
     .filter(({ kind, content }) => kind === 'file' && content === undefined)
@@ -67,7 +57,7 @@ export async function withFrozen<T>(
     for (const { entry, ageMs } of files) {
       const fits = entry.bytes <= room;
       if (fits) room -= entry.bytes;
-      frozen.set(entry, fits || Math.abs(ageMs) < RECENT_MS ? copiedToSpool(entry, spool) : checked(entry, stamps));
+      frozen.set(entry, fits || Math.abs(ageMs) < RECENT_MS ? copied(entry, spool) : checked(entry, stamps));
     }
 
     return await pack(entries.map((entry) => frozen.get(entry) ?? entry));
