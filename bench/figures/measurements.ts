@@ -22,7 +22,7 @@ export const MEASUREMENTS = {
   engines: { command: 'bench', runs: 1 },
   growth: {
     command:
-      'bench growth --size agents=1000000 --size frameworks=10000 --contender native --contender typescript --repeats 3',
+      'bench growth --size agents=1000000 --size frameworks=10000 --contender native --contender typescript --processes 3',
     runs: 1,
   },
   capacity: { command: 'bench capacity --peers', runs: 1 },
@@ -35,7 +35,7 @@ export const MEASUREMENTS = {
   'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
   quotas: { command: QUOTAS, runs: 3 },
   'quotas-typescript': { command: `${QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
-  curves: { command: 'bench curves --peers --repeats 1', runs: 1 },
+  curves: { command: 'bench curves --peers', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
   workers: { command: 'bench workers', runs: 1 },
