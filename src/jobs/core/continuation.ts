@@ -7,6 +7,7 @@ import type { Launch } from './placement.js';
 export type Continuation =
   | { readonly type: 'launch'; readonly offerId: OfferId; readonly launches: readonly Launch[] }
   | { readonly type: 'launch-gang'; readonly offerIds: readonly OfferId[]; readonly tasks: readonly TaskInfo[] }
+  | { readonly type: 'decline'; readonly offerIds: readonly OfferId[] }
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
   | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }

@@ -20,6 +20,7 @@ import type { AgentId, OfferId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import type { Resources } from '../../resources/resources.js';
 import { noteAbandonedTask } from './ended-task.js';
+import { decline } from './decline.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, type PhaseWithoutTask, removeInstance, setPhase } from './instances.js';
@@ -243,5 +244,5 @@ export function gangStored(
     return;
   }
   for (const instance of storing) change(state, instance, 'ready');
-  if (open.length > 0) call(driver, { type: 'DECLINE', offerIds: open, filters }, effects);
+  decline(state, offerIds, effects);
 }

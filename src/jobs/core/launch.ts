@@ -4,8 +4,8 @@ import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import { quantitiesToRecord } from '../../resources/quantities.js';
-import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
+import { decline } from './decline.js';
 import { stateDemand } from './demand.js';
 import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
@@ -35,30 +35,50 @@ import { jobOfRequest } from '../../base/request-id.js';
 const TASKS_PER_OFFER = 500;
 const SIZE_PER_OFFER = 2 ** 23;
 
+function jobOf({ jobs }: ControllerState, { request = '' }: OfferMessage): Job | undefined {
+  return jobs.get(jobOfRequest(request));
+}
+
 /** Uses or declines every offer. */
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
-  const unused: OfferId[] = [];
+  const unused: OfferMessage[] = [];
   const gangs = new Map<string, OfferMessage[]>();
   for (const offer of offers) {
     if (offer.gang !== undefined) {
       gangs.set(offer.gang, [...(gangs.get(offer.gang) ?? []), offer]);
       continue;
     }
-    const job = state.jobs.get(jobOfRequest(offer.request ?? ''));
+    const job = jobOf(state, offer);
     const launches = job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, effects);
     if (launches.length > 0) {
       state.continuations.push({ type: 'launch', offerId: offer.id, launches });
       continue;
     }
 
-    unused.push(offer.id);
+    unused.push(offer);
     if (job !== undefined) state.changedDemand.add(job);
   }
-  for (const own of gangs.values()) if (!launchGang(state, own, effects)) unused.push(...own.map(({ id }) => id));
-  if (unused.length === 0) return;
-  // First the agents that jobs could not use, so that they are not offered again.
+  for (const own of gangs.values()) if (!launchGang(state, own, effects)) unused.push(...own);
+  if (unused.length > 0) returnOffers(state, unused, effects);
+}
+
+/**
+ * Declines unused offers. If their job is storing a launch, they are kept until that write ends. The launch may have
+ * lost its offer, and the master would then repeat the new offer after every decline.
+ */
+function returnOffers(state: ControllerState, unused: readonly OfferMessage[], effects: ControllerEffects): void {
+  const atOnce: OfferId[] = [];
+  const afterWrite: OfferId[] = [];
+  for (const offer of unused) {
+    const isStoring = (jobOf(state, offer)?.counts.storing ?? 0) > 0;
+    if (isStoring) afterWrite.push(offer.id);
+    else atOnce.push(offer.id);
+  }
+
+  // First report the agents that jobs could not use, so that they are not offered again.
   stateDemand(state, effects);
-  call(state.driver, { type: 'DECLINE', offerIds: unused, filters: { refuseSeconds: 0 } }, effects);
+  decline(state, atOnce, effects);
+  if (afterWrite.length > 0) state.continuations.push({ type: 'decline', offerIds: afterWrite });
 }
 
 /** Launches all instances of a job on the offers of a gang. Returns false if it launches none. */

@@ -3,6 +3,7 @@ import { storableInstance, storableJob } from '../../protocol/legacy-text.js';
 import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import type { Continuation } from './continuation.js';
+import { decline } from './decline.js';
 import type { ControllerEffects } from './events.js';
 import { gangStored } from './gang.js';
 import { killAfter } from './health.js';
@@ -144,6 +145,9 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
       if (job?.stored.notifications?.[0]?.id === continuation.id) deliver(job, effects);
       break;
     }
+    case 'decline':
+      decline(state, continuation.offerIds, effects);
+      break;
     case 'launch-gang':
       gangStored(state, continuation.offerIds, continuation.tasks, effects);
       break;
@@ -181,6 +185,6 @@ function launchStored(
   const filters = { refuseSeconds: 0 };
   const launch = { type: 'LAUNCH' as const, launch: { taskInfos: wanted } };
   const operations = [...current.flatMap(({ before }) => before), launch];
-  if (wanted.length === 0) call(driver, { type: 'DECLINE', offerIds, filters }, effects);
+  if (wanted.length === 0) decline(state, offerIds, effects);
   else call(driver, { type: 'ACCEPT', offerIds, operations, filters }, effects);
 }
