@@ -16,19 +16,25 @@ const LATENCY_STEPS = 2;
 const OVERHEAD_MS = { contender: 5000, slice: 3000 };
 
 /** Contenders alternate within seconds, and in both directions, so a change of the machine's speed meets all alike. */
+function* turnsOf(players: readonly Player[], repeats: number): Generator<{ player: Player; seed: number }> {
+  for (let seed = 1; seed <= repeats; seed++) {
+    for (const player of seed % 2 === 1 ? players : players.toReversed()) yield { player, seed };
+  }
+}
+
+/** Measures the capacities first, and then the latencies at the path's fixed rate. */
 export async function alternate(
   players: readonly Player[],
   path: Path,
   { repeats, stepMs }: CurveOptions,
 ): Promise<void> {
-  for (let seed = 1; seed <= repeats; seed++) {
-    for (const player of seed % 2 === 1 ? players : [...players].reverse()) {
-      player.keep(await player.play({ rate: 0, ms: stepMs, seed }));
-    }
+  for (const { player, seed } of turnsOf(players, repeats)) {
+    player.keep(await player.play({ rate: 0, ms: stepMs, seed }));
   }
 
-  for (const player of players)
-    player.keep(await playUnhindered(player, { rate: path.openRate, ms: LATENCY_STEPS * stepMs, seed: 1 }));
+  for (const { player, seed } of turnsOf(players, repeats)) {
+    player.keep(await playUnhindered(player, { rate: path.openRate, ms: LATENCY_STEPS * stepMs, seed }));
+  }
 }
 
 function* matches(options: CurveOptions): Generator<Match> {
@@ -43,8 +49,8 @@ export function durationText(options: CurveOptions): string {
 
   let totalMs = 0;
   for (const { path, contenders } of matches(options)) {
-    const steps = WARM_UP_STEPS[path.work] + repeats + LATENCY_STEPS;
-    const slices = repeats + 2;
+    const steps = WARM_UP_STEPS[path.work] + repeats * (1 + LATENCY_STEPS);
+    const slices = 1 + 2 * repeats;
     totalMs += contenders.length * (OVERHEAD_MS.contender + steps * stepMs + slices * OVERHEAD_MS.slice);
   }
 
@@ -61,15 +67,17 @@ function capacityText(own: readonly CurveRun[]): string {
   return `${mark}${valueText(Number(capacity.median.toPrecision(2)), '')}/s ${spreadText(capacity)}`.trim();
 }
 
-function latencyText(own: readonly CurveRun[]): string {
-  const open = own.find(({ rate }) => rate > 0);
-  if (open === undefined) return '';
-  if (isLimited(open.verdict)) return 'not held';
+function medianText(turns: readonly CurveRun[], figure: 'p50Ms' | 'p99Ms' | 'cpuMs'): string {
+  const values = turns.flatMap((turn) => turn[figure] ?? []);
+  return values.length === 0 ? '?' : valueText(Number(estimate([values]).median.toPrecision(2)), 'ms');
+}
 
-  const { p50Ms, p99Ms, cpuMs } = open;
-  return [p50Ms, p99Ms, cpuMs]
-    .map((ms) => (ms === undefined ? '?' : valueText(Number(ms.toPrecision(2)), 'ms')))
-    .join(', ');
+function latencyText(own: readonly CurveRun[]): string {
+  const turns = own.filter(({ rate }) => rate > 0);
+  if (turns.length === 0) return '';
+  if (2 * turns.filter(({ verdict }) => isLimited(verdict)).length >= turns.length) return 'not held';
+
+  return `${medianText(turns, 'p50Ms')}, ${medianText(turns, 'p99Ms')}, ${medianText(turns, 'cpuMs')}`;
 }
 
 /** In Markdown, with two rows for each path. */

@@ -69,9 +69,9 @@ test('a step that blames the machine is repeated twice at most, and one that bla
 
 test('the announced duration follows the options', () => {
   const announced = (...args: string[]) => durationText(readCurveOptions(args, 'capacity'));
-  assert.match(announced(), /about 6 minutes/);
+  assert.match(announced(), /about 8 minutes/);
   assert.match(announced('--path', 'bulk', '--contender', 'native'), /about 1 minute /);
-  assert.match(announced('--seconds', '60', '--peers'), /about 69 minutes.*Kubernetes/);
+  assert.match(announced('--seconds', '60', '--peers'), /about 106 minutes.*Kubernetes/);
 });
 
 test('contenders alternate, and a capacity that the generator limits is a lower bound', async () => {
@@ -84,11 +84,18 @@ test('contenders alternate, and a capacity that the generator limits is a lower 
   const players = [player('native', [900, 450, 990], 'master'), player('relay', [2000, 2000, 2000], 'generator')];
   await alternate(players, JOBS, readCurveOptions([], 'capacity'));
 
-  assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnrnr');
+  assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnr'.repeat(2));
   assert.deepEqual(capacityTable(runs, [JOBS]).split('\n').slice(2), [
     '| Single stored jobs with TLS | 900/s ±30% | ≥ 2,000/s ±0% |',
     '| … at 80/s: p50, p99, CPU time | 2 ms, 30 ms, 4 ms | 2 ms, 30 ms, 4 ms |',
   ]);
+});
+
+test('a latency is the median of its turns, unless half of them did not hold the rate', () => {
+  const turn = (p99Ms, outcome) => ({ path: 'jobs', contender: 'native', rate: 80, p99Ms, verdict: { outcome } });
+  const turns = [turn(900, 'master'), turn(20, 'held'), turn(30, 'held')];
+  assert.match(capacityTable(turns, [JOBS]), /\| \?, 30 ms, \? \|$/);
+  assert.match(capacityTable(turns.slice(0, 2), [JOBS]), /\| not held \|$/);
 });
 
 function subjectOf(t, path, contender): RemoteSubject {
