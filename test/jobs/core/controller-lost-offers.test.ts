@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ControlledCluster } from './controlled-cluster.js';
 
 for (const spec of [{ count: 1 }, { count: 2, gang: true }]) {
-  test(`a job that loses its offer during the write gets few further offers: ${JSON.stringify(spec)}`, () => {
+  test(`a job that loses its offer during the write starts without a loop of offers: ${JSON.stringify(spec)}`, () => {
     const on = new ControlledCluster(2);
     const { cluster, world } = on;
     const job = () => cluster.jobs!.state.jobs.get('web');

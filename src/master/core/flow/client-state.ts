@@ -1,6 +1,6 @@
 /**
  * The state machine that decides when a rate-limited client may get offers. The allocation engine keeps each
- * client's offer limit, and is told only of changes.
+ * client's offer limit, so only changes are sent to it.
  *
  *             filled              answered, timeout
  *     open ──────────▶ awaiting ─────────────────────▶ throttled
@@ -38,7 +38,7 @@ const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
 };
 
 /**
- * Applies an input to a client's state machine, and tells the allocator how many offers the client may now get. The
+ * Applies an input to a client's state machine, and updates the client's offer limit in the allocator. The
  * inputs `paused` and `at-quota` enter the state of the same name, which lasts until `untilMs`.
  */
 export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {

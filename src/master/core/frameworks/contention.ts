@@ -1,5 +1,5 @@
 /**
- * Tells frameworks with leases (tasks that run a Node program's function calls) whether other frameworks have unmet
+ * Notifies frameworks with leases (tasks that run a Node program's function calls) whether other frameworks have unmet
  * demand. If so, they give up their leases and idle executors early. This is voluntary; only preemption takes resources
  * by force.
  */
@@ -40,7 +40,7 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
 }
 
 /**
- * Tells each framework that holds leases whether other frameworks are waiting for resources. The answer goes out in a
+ * Notifies each framework with leases whether other frameworks are waiting for resources. The answer goes out in a
  * HEARTBEAT event, but only if it has changed or the framework has reconnected.
  */
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {

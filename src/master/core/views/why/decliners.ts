@@ -5,7 +5,7 @@ import { nameOf, namesText, type TextContext } from './text.js';
 
 /**
  * A framework is reported only if it has declined an offer within this time. A longer gap suggests that its offer
- * filters are blocking new offers, so the framework delays nobody.
+ * filters are blocking new offers, so it delays no other framework.
  */
 const RECENT_MS = 30_000;
 
