@@ -16,6 +16,12 @@ seq 15000; touch up$SLURM_PROCID
 await down; seq 15001 30000; touch printed$SLURM_PROCID
 await go; exit $SLURM_PROCID`;
 
+/** The signal also kills the current `sleep`. Without `exit 0`, its status could become that of the script. */
+const TRAPPER = `trap 'touch signalled$SLURM_PROCID' USR2
+touch up$SLURM_PROCID
+until [ -e go ]; do sleep 0.1; done
+exit 0`;
+
 const SLEEPER = 'touch up$SLURM_PROCID; setsid sleep 3001 & exec sleep 3002';
 
 /** Sends a line to the PMI server, and puts the response in $r. */
@@ -107,10 +113,7 @@ describe('steps', { skip }, () => {
 
   test('a signal to the whole job reaches each task, and the step goes on', async () => {
     const place = workplace();
-    place.write(
-      'trapper',
-      `trap 'touch signalled$SLURM_PROCID' USR2; touch up$SLURM_PROCID; until [ -e go ]; do sleep 0.1; done`,
-    );
+    place.write('trapper', TRAPPER);
     const srun = place.start('exec srun -N2 -J trapper sh trapper');
     await place.exist('up0', 'up1');
 
