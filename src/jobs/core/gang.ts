@@ -80,10 +80,17 @@ export function excuseFailure(state: ControllerState, { stored, instances }: Job
   }
 }
 
+/** False for a failed rank that was given up on an unreachable agent, or was stopped for the timeout of another. */
+function hasKnownFailure({ isCancelled, ended, failedWith }: Instance): boolean {
+  if (isCancelled || ended?.cause !== 'timeout') return true;
+
+  return ended.givenUp !== true && failedWith === null;
+}
+
 /** Call it when a rank of a run that was given up starts again. The others follow, unless one has a known failure. */
 export function excuseTimeouts(state: ControllerState, { instances }: Job): void {
   const failed = [...instances.values()].filter(({ phase }) => phase === 'failed');
-  if (failed.some(({ isCancelled, ended }) => isCancelled || ended?.cause !== 'timeout')) return;
+  if (failed.some(hasKnownFailure)) return;
 
   for (const instance of failed) {
     describeEnd(instance, '');

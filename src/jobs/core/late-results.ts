@@ -5,34 +5,15 @@ import { followersOf } from './after.js';
 import { causeOf } from './ended-task.js';
 import { excuseFailure, excuseTimeouts, keepGangsTogether } from './gang.js';
 import { newTask } from './instances.js';
-import { restartOf } from './policies.js';
 import type { EndOfTask } from './ranges.js';
 import { ownerIn } from './restore/findings.js';
 import { announceRun } from './runs.js';
 import { reopenRun } from './schedule.js';
-import { type ControllerState, hasResult, type Instance, isBetweenRuns, type Job } from './state.js';
+import { type ControllerState, hasResult, isBetweenRuns, type Job } from './state.js';
 
-function hasRetry({ job, retries }: Instance): boolean {
-  const { spec } = job.stored;
-  return restartOf(spec) === 'on-failure' && retries < (spec.retries ?? Infinity);
-}
-
-/** Whether a status says more than that the instance has failed at its time limit. */
-function isNews(instance: Instance, status: TaskStatus): boolean {
-  if (status.state === 'TASK_FINISHED') return true;
-
-  // Only the statuses of agents have a uuid.
-  return status.uuid !== undefined && (hasRetry(instance) || causeOf(status) !== 'timeout');
-}
-
-/**
- * Whether the end of a rank outweighs the timeouts of the others. Without a retry, the timeout that has stopped this
- * rank may be real, and so final. With `firstOnly`, the first rank may have succeeded, however the others have ended.
- */
-function decidesForGang(rank: Instance): boolean {
-  if (rank.job.stored.spec.firstOnly === true && rank.index > 0) return false;
-
-  return hasRetry(rank) || rank.failedWith === null;
+/** The master also sends terminal statuses when it has lost an agent. Only those of agents have a uuid. */
+function isRealEnd({ state, uuid }: TaskStatus): boolean {
+  return state === 'TASK_FINISHED' || uuid !== undefined;
 }
 
 /** A follower that waited for the failure may have undone the run, so the failure then stands. */
@@ -52,15 +33,15 @@ export function takeLateResult(state: ControllerState, status: TaskStatus, end: 
   const { job, isCancelled, ended } = instance;
   const { spec, stopped } = job.stored;
   if (spec.schedule === undefined || ended.cause !== 'timeout' || isCancelled || stopped === true) return false;
-  if (!isNews(instance, status) || isFailureHandled(state, job)) return false;
-
-  const isDecisive = decidesForGang(instance);
+  if (ended.givenUp !== true || !isRealEnd(status) || isFailureHandled(state, job)) return false;
 
   // The same task ends a second time, which must not count as a restart.
   instance.ended = ended.restarts === undefined ? null : { ...ended, restarts: ended.restarts - 1 };
   end(instance, newTask(state, ended.taskId, ended.agentId, ended.startedMs), status);
 
   if (spec.gang === true) {
+    // With `firstOnly`, the first rank may have succeeded, however the others have ended.
+    const isDecisive = spec.firstOnly !== true || instance.index === 0;
     if (isDecisive && !hasResult(instance)) excuseTimeouts(state, job);
     if (causeOf(status) === 'lost') excuseFailure(state, job);
     keepGangsTogether(state);

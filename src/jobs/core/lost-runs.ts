@@ -14,6 +14,8 @@ import { type ControllerState, hasTask, type Job, type LaunchedInstance, mayRun 
 import { taskEnded } from './statuses.js';
 import { timerOf } from './timers.js';
 
+const UNKNOWN_RESULT = 'its agent was unreachable at its time limit, so its result is unknown';
+
 /** Infinity without a time limit. A task has the limits of the version that launched it. */
 function latestEndMsOf({ job, revision, task }: LaunchedInstance): number {
   const { spec } = job.versions.find((version) => version.revision === revision) ?? job.stored;
@@ -41,21 +43,25 @@ export function expireLostRun(state: ControllerState, job: Job, effects: Control
 /** The task may have succeeded, so a job whose indices must not run twice gets no retry. */
 function giveUp(state: ControllerState, instance: LaunchedInstance, effects: ControllerEffects): void {
   const { job, task, phase } = instance;
-  const message = 'its agent was unreachable at its time limit, so its result is unknown';
   const status: TaskStatus = {
     taskId: task.id,
     state: 'TASK_FAILED',
     reason: 'REASON_MAX_COMPLETION_TIME_REACHED',
-    message,
+    message: UNKNOWN_RESULT,
   };
-  if (phase === 'stopping' || !waitsForAgents(job.stored.spec))
-    return taskEnded(state, instance, task, status, effects);
+  if (phase === 'stopping' || !waitsForAgents(job.stored.spec)) taskEnded(state, instance, task, status, effects);
+  else failWithoutRetry(state, instance, status);
 
+  instance.ended &&= { ...instance.ended, givenUp: true };
+}
+
+function failWithoutRetry(state: ControllerState, instance: LaunchedInstance, status: TaskStatus): void {
+  const { task } = instance;
   noteEndedTask(state, instance, task, status);
 
   // The task of a range may have run its other indices, too.
   for (const one of [instance, ...(task.trailers?.splice(0) ?? [])]) {
-    describeEnd(one, message);
+    describeEnd(one, UNKNOWN_RESULT);
     setPhase(state, one, 'failed');
     state.changedInstances.add(one);
   }

@@ -104,6 +104,7 @@ const endedTask = object(
     hostname: optional(text('Host of its agent.')),
     cause: optional(oneOf(END_CAUSES, 'Why it ended, if not by itself.')),
     restarts: optional(integer('Number of the tasks before it.')),
+    givenUp: since(8, optional(flag('Its agent was unreachable at its time limit, and may still report its end.'))),
   },
   'The last task of an instance that has ended.',
 );

@@ -270,6 +270,26 @@ for (const [end, spec, lost, result, attempts] of [
   });
 }
 
+for (const [rebooted, dead] of [
+  ['a1', 'a2'],
+  ['a2', 'a1'],
+]) {
+  test(`a gang without retries that was given up starts again when only ${rebooted} reboots`, () => {
+    const on = scheduledGang({ labels: ends('finish', 40_000) });
+    cutPower(on, dead);
+    on.advance(20_000);
+    cutPower(on, rebooted);
+    on.cluster.addAgent('a3', 'cpus:8;mem:4096;ports:[31000-31009]', '');
+    on.advance(200_000);
+    assert.equal(on.job().last_run?.state, 'FAILED');
+
+    on.failOver();
+    on.cluster.restartAgent(rebooted, 'disk');
+    on.advance(300_000);
+    assert.deepEqual([on.job().last_run?.state, on.launched.length], ['SUCCEEDED', 4]);
+  });
+}
+
 test('a late reboot excuses the failure of another rank, but not its timeout', () => {
   for (const timesOut of [false, true]) {
     const on = scheduledGang({ labels: ends('fail', 20_000) });
