@@ -30,7 +30,10 @@ const FILES = {
     name: 'site',
     dependencies: Object.fromEntries(Object.keys(PACKAGES).map((name) => [name, '1'])),
   }),
-  '.meteignore': 'private*',
+  '.meteignore': 'private*\n/generated',
+  'generated/a.js': "module.exports = 'generated';",
+  'generated/keys.json': '"STAYS-HOME"',
+  'generated/private.js': "module.exports = 'STAYS-HOME';",
   'keys.json': '"STAYS-HOME"',
   'private.json': '"STAYS-HOME"',
   'formats/private.js': "module.exports = 'STAYS-HOME';",
@@ -83,6 +86,7 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     };`,
   ],
   'sloppy-package.mjs': ["import old from 'old'; export default () => old();"],
+  'generated.cjs': ['module.exports = (name) => require(`./generated/${name}`);', 'a'],
   'pattern.cjs': ["'use strict'; module.exports = (name) => [require(`./formats/${name}`), require('./list')];", 'csv'],
   'computed.cjs': [
     "const list = require('./list'); module.exports = (path) => [require(path), list];",
@@ -169,6 +173,8 @@ const MISSING: typeof WORKERS = {
     'keys.json',
   ],
   'ignored.mjs': [`${REQUIRE} const key = require('./private.json'); export default () => key;`, 'private.json'],
+  'generated-data.cjs': ['module.exports = (name) => require(`./generated/${name}`);', 'keys.json'],
+  'generated-secret.cjs': ['module.exports = (name) => require(`./generated/${name}`);', 'private.js'],
   'unsent.cjs': ["module.exports = (name) => require('./formats/' + name);", 'private.js'],
 };
 

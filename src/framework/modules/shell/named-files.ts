@@ -44,14 +44,17 @@ export function matchesOf(module: string, request: Request): string[] {
 
   const prefix = start.slice(0, start.lastIndexOf('/') + 1);
   const folder = resolve(dirname(module), prefix);
-  if (!existsSync(folder) || staysAtHome(folder, true, module)) return [];
+  if (!existsSync(folder)) return [];
 
   const literals = request.map((part) => part.replace(/[^\w/]/g, '\\$&'));
   const source = literals.reduce((all, part) => `${all}${all.endsWith('/') ? '.*' : '[^/]*'}${part}`);
   const pattern = new RegExp(String.raw`^${source}(?:(?:/index)?\.\w+)?$`);
+
+  // The request names its folder, so scripts match even if that is ignored, as generated code often is. Data does not.
+  const takesData = !staysAtHome(folder, true, module);
   // A request such as `./${name}` says too little to send the JSON files of a whole project.
-  const mayBeJson = /[^./]/.test(request.join(''));
-  const isText = request.at(-1)!.endsWith('.txt');
+  const mayBeJson = takesData && /[^./]/.test(request.join(''));
+  const isText = takesData && request.at(-1)!.endsWith('.txt');
 
   const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
   const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits });
