@@ -32,7 +32,7 @@ test('each edit before a call is packed, also within one turn; unchanged files a
   let [packed, released] = [0, 0];
   const files = new CallFiles(() => {
     packed++;
-    return Promise.resolve({ uris: [], release: () => released++ });
+    return Promise.resolve({ uris: [{ value: String(packed) }], release: () => released++ });
   });
 
   const steps: [script: string, isPacked: boolean][] = [
@@ -48,17 +48,43 @@ test('each edit before a call is packed, also within one turn; unchanged files a
     ['rm in/deep/new', true],
     [':', false],
   ];
-  const calls = steps.map(([script, isPacked]) => {
-    const before = packed;
+  const calls = steps.map(([script]) => {
     execSync(script, { cwd });
-    const call = files.share([join(cwd, 'in')], 'function');
-    assert.equal(packed > before, isPacked, script);
-    return call;
+    return files.share([join(cwd, 'in')], 'function');
   });
 
-  for (const call of calls) (await call).release();
+  let version = 0;
+  for (const [i, [script, isPacked]] of steps.entries()) {
+    const shared = await calls[i];
+    if (isPacked) version++;
+    assert.deepEqual(shared.uris, [{ value: String(version) }], script);
+    shared.release();
+  }
   await until(() => released === packed - 1);
   assert.equal(warnings.mock.callCount(), 1);
+});
+
+test('the versions of a sweep are packed one at a time, also after one has failed', async (t) => {
+  const path = join(temporaryFolder(t), 'config');
+  const events: string[] = [];
+  const files = new CallFiles(async (entries) => {
+    const { bytes } = entries[0];
+    events.push(`start ${bytes}`);
+    await new Promise(setImmediate);
+
+    events.push(`end ${bytes}`);
+    if (bytes === 2) throw new Error('no room');
+    return { uris: [], release: () => undefined };
+  });
+
+  const calls = ['a', 'ab', 'abc'].map((text) => {
+    writeFileSync(path, text);
+    return files.share([path], 'command');
+  });
+
+  const statuses = (await Promise.allSettled(calls)).map(({ status }) => status);
+  assert.deepEqual(statuses, ['fulfilled', 'rejected', 'fulfilled']);
+  assert.deepEqual(events, ['start 1', 'end 1', 'start 2', 'end 2', 'start 3', 'end 3']);
 });
 
 /** Packs in a later turn. The URI of a call is its archive. */

@@ -141,13 +141,21 @@ export class CallFiles {
     former?.stamps.close();
     const missing = missingPackages(tree);
     if (missing !== null) warn(missing);
+
     return {
       entries,
       bytes: bytesOfEntries(entries),
-      shared: withFrozen(entries, stamps, this.serve),
+      shared: withFrozen(entries, stamps, (frozen) => this.serveAfter(former, frozen)),
       stamps,
       calls: 0,
     };
+  }
+
+  /** Packing needs megabytes of buffers. A loop may make hundreds of versions at once, so they are packed in turn. */
+  private async serveAfter(former: Snapshot | undefined, entries: readonly TreeEntry[]): Promise<SharedFiles> {
+    if (former !== undefined) await Promise.allSettled([former.shared]);
+
+    return this.serve(entries);
   }
 
   /** A snapshot that calls still use is discarded after the last of them. */
