@@ -15,7 +15,7 @@ const KEY = { height: 50, itemWidth: 205 };
 const RATE_MARGIN = 1.5;
 
 const STYLE = [
-  'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }',
+  'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675; font-size: 10px }',
   '.title { font-weight: bold; font-size: 12px } .band { fill: currentColor }',
   '.p99, .p50, .dot { fill: none; stroke: currentColor; stroke-linecap: round }',
   '.p99 { stroke-width: 2 } .p50 { stroke-dasharray: 3 4 } .dot { stroke-width: 6 }',
