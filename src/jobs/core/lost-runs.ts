@@ -1,6 +1,7 @@
 /**
  * Scheduled runs on lost agents. Executors enforce time limits without a master, so after its limit and its kill timeout
- * a task has ended on any machine. The run then ends here, too, and no longer blocks its schedule.
+ * a task has ended, unless its machine was frozen or started it late. The run then ends here, too, and no longer blocks
+ * its schedule.
  */
 import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
 import { msOf, timeLimitMsOf } from '../../framework/task/core/template.js';
