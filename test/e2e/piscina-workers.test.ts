@@ -234,6 +234,18 @@ test('a warning names a bundled ES module that a sent file loads again', async (
   assert.match(ended.stderr, /counter\.mjs has two instances .* variable count/);
 });
 
+test('a warning names the script that keeps the matches of a computed path out of the bundle', async () => {
+  project.write({
+    'drafts/whole.js': 'module.exports = 1;',
+    'drafts/broken.js': 'a b (',
+    'drafts.cjs': 'module.exports = (name) => require(`./drafts/${name}`);',
+  });
+
+  const ended = await project.node('main.mjs', JSON.stringify(['drafts.cjs', 'whole', ['drafts']]));
+  assert.deepEqual(resultOf(ended), { here: 1, there: 1 });
+  assert.match(ended.stderr, /are not bundled: .*broken\.js:1: Expected/);
+});
+
 test('a module finds an absolute path of the option files at its own place', async () => {
   project.write({ 'absolute.mjs': `${READ} export default (path) => read(new URL(path, import.meta.url));` });
 

@@ -214,6 +214,7 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
   const { packages } = bundling;
   const { travelling } = packages;
   const metadata = new DecoratorMetadata(bundling.loadedSource);
+  let warning: string | null = null;
 
   for (;;) {
     const before = travelling.size;
@@ -225,7 +226,10 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
       if (packages.importsFiles !== importsFiles || packages.clearsCache !== clearsCache) continue;
 
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
-      if (travelling.size === before || !hasSome()) return built;
+      if (travelling.size > before && hasSome()) continue;
+
+      if (warning !== null) process.emitWarning(warning, 'MeteWarning');
+      return built;
     } catch (error) {
       const { errors } = error as Partial<BuildFailure>;
       if (errors === undefined) throw error;
@@ -236,14 +240,17 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
         if (owner !== null) packages.send(owner);
       }
       if (travelling.size > before) continue;
+
+      const reasons = errors.slice(0, 3).map(messageText).join('; ');
       if (packages.bundlesMatches) {
         packages.bundlesMatches = false;
+        warning = `${name}: the files that a computed path may load are not bundled: ${reasons}`;
         continue;
       }
 
       const unreadable = errors.find(({ detail }) => detail instanceof MeteError);
       if (unreadable !== undefined) throw unreadable.detail;
-      throw refusal(name, `it cannot be bundled: ${errors.slice(0, 3).map(messageText).join('; ')}`, 'fix the module');
+      throw refusal(name, `it cannot be bundled: ${reasons}`, 'fix the module');
     }
   }
 }
