@@ -25,6 +25,8 @@ export interface FairShare {
   /** What DRF would give it of the resources in all holders' offers; Infinity if no waiting client would get any. */
   readonly ownMilli: number;
   readonly optimisticMilli: number;
+  /** What its tasks leave of its role's guarantee; 0 if it shares that guarantee with other clients. */
+  readonly guaranteedMilli: number;
 }
 
 /** Parts of the cluster: what the tasks of a client use, and what its weight gives it. */
@@ -61,6 +63,15 @@ function entitlements(state: AllocatorState, clients: readonly Client[]): number
   });
 }
 
+/** For each client, the guarantee of its top-level role if no other client is in that role. */
+function unsharedGuarantees({ roleTree }: AllocatorState, clients: readonly Client[]): Quantities[] {
+  const roles = clients.map(({ role }) => topLevelRole(role.name));
+  const counts = new Map<string, number>();
+  for (const role of roles) counts.set(role, (counts.get(role) ?? 0) + 1);
+
+  return roles.map((role) => (counts.get(role) === 1 ? roleTree.quota(role).guarantees : NO_QUANTITIES));
+}
+
 /**
  * A client's level is its share divided by its entitlement. Level 1 is always fair. Waiting clients rise above it when
  * others want less than theirs, and the mean level of holders and waiting clients is then fair for the holders too.
@@ -74,11 +85,13 @@ export function fairShares(
 ): FairShare[] {
   const offered = sumsByClient(state, open);
   const competitors = [...new Set([...holders.map(({ client }) => client), ...waiting])];
-  const entitled = entitlements(state, [...new Set([...competitors, ...others])]);
-  const usages = competitors.map((client, at): Usage => {
-    const tasks = subtractQuantities(heldByNode(state, client.node), offered.get(client) ?? NO_QUANTITIES);
-    return { used: dominantShare(state, tasks), entitled: entitled[at]! };
+  const clients = [...new Set([...competitors, ...others])];
+  const entitled = entitlements(state, clients);
+  const guarantees = unsharedGuarantees(state, clients);
+  const inTasks = competitors.map((client) => {
+    return subtractQuantities(heldByNode(state, client.node), offered.get(client) ?? NO_QUANTITIES);
   });
+  const usages = inTasks.map((tasks, at): Usage => ({ used: dominantShare(state, tasks), entitled: entitled[at]! }));
 
   const measures = holders.map(({ client, task, optimistic }) => {
     const resource = dominantResource(state, task);
@@ -112,6 +125,7 @@ export function fairShares(
       lackingMilli: upTo(fairLevel),
       extraMilli: upTo(fairLevel) - upTo(1),
       ownMilli: isContested ? upTo(filledLevel) : Infinity,
+      guaranteedMilli: subtractQuantities(guarantees[at]!, inTasks[at]!).get(resource) ?? 0,
     };
   });
 }

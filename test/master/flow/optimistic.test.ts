@@ -167,6 +167,48 @@ for (const [name, config] of Object.entries(QUOTAS)) {
   });
 }
 
+/** An idle framework with a guarantee of 6 cpus has kept the offers of four agents with 4 cpus each for ten minutes. */
+function guaranteedHolder() {
+  const world = new RespondingWorld();
+  const agents = Array.from({ length: 4 }, () => world.agent(AGENT));
+  world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'team', guarantees: { cpus: 6 } }] });
+  const holder = world.framework({ role: 'team' });
+  world.advance(600_000);
+
+  const exclusive = () => [...world.state.frameworks.get(holder.id).offers].map(({ id }) => id);
+  return { world, agents, holder, exclusive };
+}
+
+test('the offers that fit into a guarantee stay exclusive, so a launch on them waits for nobody', () => {
+  const { world, agents, holder, exclusive } = guaranteedHolder();
+  const other = world.framework();
+  world.advance(5000);
+  assert.deepEqual([exclusive().length, cpusOf(other.offers())], [1, 10]);
+
+  const [oldest] = holder.offers();
+  assert.deepEqual(exclusive(), [oldest.id]);
+  holder.launch(oldest, task('t', oldest, 'cpus:4;mem:64'));
+  assert.deepEqual(agents.flatMap(launched), ['t']);
+});
+
+const NEIGHBOURS = {
+  'of the same role': (world) => world.framework({ role: 'team/child' }),
+  'that has revived': (world) => world.framework().send({ type: 'REVIVE' }),
+  'whose stated demand waits': (world) => {
+    const demand = { '*': [{ resources: { cpus: 1, mem: 4096 }, count: 4 }] };
+    world.framework({ capabilities: [{ type: 'DEMAND' }] }).send({ type: 'REVIVE', demand });
+  },
+};
+
+for (const [name, join] of Object.entries(NEIGHBOURS)) {
+  test(`a guarantee locks no agent against a framework ${name}`, () => {
+    const { world, exclusive } = guaranteedHolder();
+    join(world);
+    world.advance(2000);
+    assert.deepEqual(exclusive(), []);
+  });
+}
+
 /** Eight agents are full of the tasks of a framework that takes all it gets. `free` ends one of them. */
 function fullCluster() {
   const world = new RespondingWorld();

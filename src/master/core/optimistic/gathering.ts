@@ -2,11 +2,12 @@
  * Gathering: a client's unanswered offers stay exclusive, up to its fair share. It can thus collect the resources for a
  * large task while other clients launch a stream of small tasks. Gathering stops once the client has held its whole
  * share for 10 s without a launch. It resumes after a launch or REVIVE, and is otherwise retried with exponential
- * backoff.
+ * backoff. Offers within the guarantee of the client's role stay exclusive in between, too.
  */
+import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
 import { NO_QUANTITIES } from '../../../resources/quantities.js';
-import { RECENT_MS, type Recipient } from '../flow/records.js';
+import { hasJustRevived, RECENT_MS, type Recipient } from '../flow/records.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { EXCLUSIVE_MS, type Gathering } from './records.js';
@@ -65,21 +66,30 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   });
   if (holders.length === 0) return;
 
-  const waiting = [...flow.recipients.values()].flatMap(({ wantedMs, client }) => (wantedMs > -Infinity ? client : []));
-  for (const id of flow.stating) allocator.steering.addWaitingClients(id, waiting);
+  const demanding: Client[] = [];
+  for (const id of flow.stating) allocator.steering.addWaitingClients(id, demanding);
+
+  const all = [...flow.recipients.values()];
+  const waiting = [...all.flatMap(({ wantedMs, client }) => (wantedMs > -Infinity ? client : [])), ...demanding];
+  const revived = all.filter((one) => hasJustRevived(one, nowMs) && one.usedMs < one.revivedMs);
 
   const present = [...state.frameworks.values()].filter(({ recipients, tasks, offerHistory }) => {
     return recipients.size > 0 || tasks.size > 0 || nowMs - offerHistory.askedMs < RECENT_MS;
   });
   const frameworkIds = present.map(({ id }) => id);
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
-  holders.forEach(({ framework, recipient }, at) => review(state, framework, recipient, shares[at]!));
+  holders.forEach(({ framework, recipient }, at) => {
+    // Work that is known to wait may need the very agent that an offer locks. A guarantee then locks no offers; the
+    // allocator still keeps its amounts free.
+    const othersWait = demanding.length > 0 || revived.some((other) => other !== recipient);
+    review(state, framework, recipient, othersWait ? { ...shares[at]!, guaranteedMilli: 0 } : shares[at]!);
+  });
 }
 
 function review(state: MasterState, framework: Framework, recipient: Recipient, share: FairShare): void {
   const { optimistic, nowMs } = state;
   const { askedMs } = recipient.history;
-  const { resource, lackingMilli, ownMilli, optimisticMilli } = share;
+  const { resource, lackingMilli, ownMilli, optimisticMilli, guaranteedMilli } = share;
 
   const before = optimistic.gatherings.get(recipient);
   const isFresh = before === undefined || askedMs > before.stoppedMs;
@@ -102,8 +112,9 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   // If the client could reach its fair share by accepting the optimistic offers that it has, nothing needs to be locked
   // for it. A slow client is the exception: others might take those resources before it answers.
   const isCovered = optimisticMilli >= lackingMilli && extraMs === 0;
-  const leftMilli = nowMs >= fromMs && !isCovered ? lackingMilli : 0;
-  const slackMilli = ownMilli - lackingMilli;
+  const isGathering = nowMs >= fromMs && !isCovered && lackingMilli > 0;
+  const leftMilli = Math.max(isGathering ? lackingMilli : 0, guaranteedMilli);
+  const slackMilli = Math.max(isGathering ? ownMilli : 0, guaranteedMilli) - leftMilli;
   optimistic.gatherings.set(recipient, {
     fromMs,
     stoppedMs,
