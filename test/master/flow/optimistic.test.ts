@@ -191,6 +191,22 @@ test('the offers that fit into a guarantee stay exclusive, so a launch on them w
   assert.deepEqual(agents.flatMap(launched), ['t']);
 });
 
+test('a framework that has revived once gets the agent of a guaranteed offer for one task after another', () => {
+  const { world, agents, holder } = guaranteedHolder();
+  const [{ agentId }] = holder.offers();
+  const pinned = world.responder(world.framework().send({ type: 'REVIVE' }));
+  pinned.respond = (offers) => {
+    for (const offer of offers) {
+      const isWanted = offer.agentId === agentId && cpusOf([offer]) >= 1;
+      if (isWanted) pinned.peer.launch(offer, task(offer.id, offer, 'cpus:1;mem:64'));
+      else decline(pinned.peer, [offer]);
+    }
+  };
+
+  world.play(120_000);
+  assert.equal(agents.flatMap(launched).length, 4);
+});
+
 const NEIGHBOURS = {
   'of the same role': (world) => world.framework({ role: 'team/child' }),
   'that has revived': (world) => world.framework().send({ type: 'REVIVE' }),

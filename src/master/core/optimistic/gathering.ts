@@ -7,7 +7,7 @@
 import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
 import { NO_QUANTITIES } from '../../../resources/quantities.js';
-import { hasJustRevived, RECENT_MS, type Recipient } from '../flow/records.js';
+import { RECENT_MS, type Recipient } from '../flow/records.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { EXCLUSIVE_MS, type Gathering } from './records.js';
@@ -71,7 +71,7 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
 
   const all = [...flow.recipients.values()];
   const waiting = [...all.flatMap(({ wantedMs, client }) => (wantedMs > -Infinity ? client : [])), ...demanding];
-  const revived = all.filter((one) => hasJustRevived(one, nowMs) && one.usedMs < one.revivedMs);
+  const revived = all.filter(({ hasRevived }) => hasRevived);
 
   const present = [...state.frameworks.values()].filter(({ recipients, tasks, offerHistory }) => {
     return recipients.size > 0 || tasks.size > 0 || nowMs - offerHistory.askedMs < RECENT_MS;
@@ -79,8 +79,8 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const frameworkIds = present.map(({ id }) => id);
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
   holders.forEach(({ framework, recipient }, at) => {
-    // Work that is known to wait may need the very agent that an offer locks. A guarantee then locks no offers; the
-    // allocator still keeps its amounts free.
+    // A client that has asked for resources may need the very agent that an offer locks. A guarantee then locks no
+    // offers; the allocator still keeps its amounts free.
     const othersWait = demanding.length > 0 || revived.some((other) => other !== recipient);
     review(state, framework, recipient, othersWait ? { ...shares[at]!, guaranteedMilli: 0 } : shares[at]!);
   });
