@@ -1,4 +1,5 @@
 /** The views of the `show` command: agents, offers, tasks, frameworks, registry and remaining work. */
+import { sortedNaturally } from '../../base/natural-order.js';
 import type { Agent, Framework } from '../../master/core/state.js';
 import { hasReleasedResources } from '../../master/core/tasks/tasks.js';
 import { Resources } from '../../resources/resources.js';
@@ -50,7 +51,8 @@ function showFrameworks(scenario: Scenario): string[] {
 function showOffers(scenario: Scenario): string[] {
   const { names } = scenario;
   const { offers, optimistic } = scenario.cluster.master.state;
-  return [...optimistic.offers.values(), ...offers.values()].map((offer) => {
+  const open = [...optimistic.offers.values(), ...offers.values()];
+  return sortedNaturally(open, ({ id }) => id).map((offer) => {
     const id = names.offer(offer.id);
     const to = names.framework(offer.frameworkId);
     return `offer ${id} to ${to}: ${names.agent(offer.agentId)} ${printResources(offer.resources)}`;
