@@ -203,6 +203,9 @@ export class Model {
 
     const isSame = saved.release.id === present?.release.id && saved.owner === present.owner;
     if (name === DB && isUpgraded && present !== undefined && (!isSame || saved.count < present.count)) {
+      // The backup's further instances may start, and end when the owner applies the latest file.
+      if (saved.count > present.count) this.steady.delete(name);
+
       Object.assign(present, { revisions: saved.revisions, isListed: true });
       this.isDatabaseOutdated = true;
       return;
