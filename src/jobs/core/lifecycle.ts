@@ -74,7 +74,6 @@ export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, 
   const number = before.indices === spec.indices ? former.stored.number : undefined;
   const job = replace(state, spec, stopped === true && isRecurring(state, spec), { number, key: former.stored.key });
   job.versions = former.versions;
-  if (former.restarts !== undefined) job.restarts = former.restarts;
   amend(state, job, { scaled, deployedBy: former.stored.deployedBy, wasHealthy: isChanged ? undefined : wasHealthy });
   const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
   if (isResumed) amend(state, job, { createdMs });
@@ -110,6 +109,7 @@ function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { nu
   });
   state.byNumber.set(job.stored.number!, job);
   job.isNotifying = former?.isNotifying ?? false;
+  if (former?.restarts !== undefined) job.restarts = former.restarts;
   setHeld(state, job, predecessorsOf(spec).length > 0);
   return job;
 }

@@ -33,6 +33,23 @@ function assertUndisturbed(on: ControlledCluster, ...steps: (() => void)[]): voi
   }
 }
 
+test('a lost service keeps its count of restarts when its file is applied again', () => {
+  const on = new ControlledCluster(2);
+  const restore = on.backUp();
+  on.apply(WEB);
+  on.advance(SETTLE_MS);
+  restore();
+  on.advance(SETTLE_MS);
+  on.cluster.killExecutor([...on.cluster.executors.values()][0], 9);
+  on.advance(SETTLE_MS);
+
+  const restarts = () => on.cluster.jobs!.state.jobs.get('web')!.restarts;
+  assert.equal(restarts(), 1);
+  on.apply(WEB);
+  on.advance(SETTLE_MS);
+  assert.deepEqual([restarts(), on.job().running], [1, 2]);
+});
+
 const SERVICES: Record<string, JobSpec> = {
   'a service': WEB,
   'a service with volumes': DB,
