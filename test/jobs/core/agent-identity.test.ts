@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_TOKENS } from '../../../src/agent/core/identity.js';
 import { conflictsIn } from '../../../src/master/core/agents/claimants.js';
+import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
 import { ControlledCluster } from './controlled-cluster.js';
@@ -163,6 +164,25 @@ test('a copy from before the first volume joins as a new agent, also while the o
   on.boot('a1');
   on.expect(['a1']);
   assert.equal(on.cluster.master.state.agents.size, 2);
+});
+
+test('an agent that has moved and deleted a volume since a backup keeps its id after the restore', () => {
+  const on = new Machines().withDatabase();
+  const restore = on.backUp();
+  on.powerOff('a1');
+  on.copy('a1', 'moved');
+  on.boot('moved');
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(SETTLE_MS);
+
+  const volumes = () => resourcesToMessages(on.agent('moved').checkpointedResources).filter(({ disk }) => disk);
+  on.cluster.operate({ type: 'DESTROY_VOLUMES', agentId: on.id, volumes: volumes() });
+  on.advance(SETTLE_MS);
+  assert.deepEqual(volumes(), []);
+
+  restore();
+  on.advance(120_000);
+  assert.deepEqual([on.agent('moved').info.id, on.job().running], [on.id, 1]);
 });
 
 test('machines from the image of a gone agent join as new agents', () => {

@@ -58,6 +58,10 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   if (isAtLastAddress(state, id, link, call)) return true;
   if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
 
+  // A registration adds one token, and no more until a master accepts it. So a directory that is further ahead has held
+  // the id after this record was stored, as after a restore. It may have deleted volumes since.
+  if (lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1) return true;
+
   // Matching identity tokens are not enough: a clone of the work directory has the same tokens, but lacks any volume
   // that was created after the cloning. So also compare the volumes.
   const own = volumeIdsOf(call);
