@@ -9,6 +9,7 @@ import type { Link, LinkHandlers } from '../../base/link.js';
 import { decodeFrame, encodeFrame } from '../../protocol/codec/codec.js';
 import type { AuthenticationMessage, Message } from '../../protocol/messages/messages.js';
 import type { ConnectOptions, Transport } from './transport.js';
+import { NOT_LEADING } from './close-reason.js';
 import { printProof } from './link-admission.js';
 import { deriveKeys, type PasswordKeys, readDerivation } from '../tls/password-hash.js';
 import { admissionProof, type Exchanged, isProof, newNonce, proofOf, proofOfKey } from './link-proof.js';
@@ -46,6 +47,11 @@ function failed(url: string, reason: string): MeteError {
   return new MeteError('NOT_AUTHENTICATED', { field: 'credential', value: url, reason, hint });
 }
 
+/** A standby has not judged the secret. Its refusal must cause no backoff, which would delay the next leader, too. */
+function refusedByStandby(url: string): MeteError {
+  return new MeteError('UNREACHABLE', { field: 'url', value: url, reason: NOT_LEADING, hint: 'connect to the leader' });
+}
+
 export function withCredential(
   transport: Transport,
   credential: Credential,
@@ -73,6 +79,8 @@ export function connectWith(
   return async (options) => {
     const pauseMs = notBeforeMs - runtime.nowMs();
     if (pauseMs > 0) await runtime.pause(pauseMs);
+
+    const failuresBefore = failures;
     const bonusMs = failures === 0 ? 0 : growth();
     const timeoutMs = Math.min(times.timeoutMinMs + bonusMs, times.timeoutMaxMs);
     try {
@@ -81,7 +89,8 @@ export function connectWith(
       notBeforeMs = -Infinity;
       return link;
     } catch (error) {
-      if (error instanceof MeteError && error.code === 'NOT_AUTHENTICATED') {
+      // Attempts that have waited for the same backoff fail together, and count as one.
+      if (error instanceof MeteError && error.code === 'NOT_AUTHENTICATED' && failures === failuresBefore) {
         failures++;
         notBeforeMs = runtime.nowMs() + runtime.random() * growth();
       }
@@ -180,13 +189,18 @@ class Attempt implements LinkHandlers {
 
   closed(link: Link, reason: string): void {
     if (this.state === 'open') this.options.handlers.closed(link, reason);
+    else if (reason === NOT_LEADING) this.reject(refusedByStandby(this.options.url));
     else this.fail(`the peer closed the connection: ${reason}`);
   }
 
   fail(reason: string): void {
+    this.reject(failed(this.options.url, reason));
+  }
+
+  private reject(error: MeteError): void {
     if (this.state !== 'proving') return;
     this.state = 'failed';
-    this.settle.reject(failed(this.options.url, reason));
+    this.settle.reject(error);
   }
 
   private step(link: Link, message: Message): void {

@@ -9,6 +9,7 @@ import { sendRequest } from '../../../src/platform/tls/fetch.js';
 import { Tls } from '../../../src/platform/tls/tls.js';
 import { decodeFrame, encodeFrame, firstOpcode } from '../../../src/protocol/codec/codec.js';
 import { type Message, OPCODES } from '../../../src/protocol/messages/messages.js';
+import { NOT_LEADING } from '../../../src/platform/transport/close-reason.js';
 import {
   type AuthenticationTimes,
   type Runtime,
@@ -329,6 +330,34 @@ test('[C12] failures cause exponential backoff up to a limit; a success resets i
   credential.secret = 'a secret';
   for (let i = 0; i < 2; i++) (await transport.connect({ url, handlers: inbox().handlers })).close('done');
   assert.deepEqual(pauses, [2000, 4000, 6000, 6000, 6000]);
+});
+
+test('the refusals of a standby cause no backoff before the leader', async (t) => {
+  const leader = await serve(t);
+  const onLink = (link: Link) => {
+    link.close(NOT_LEADING);
+    return inbox().handlers;
+  };
+  const standby = await wsTransport.listen({ host: '127.0.0.1', port: 0, onLink });
+  t.after(() => standby.close());
+
+  const runtime: Runtime = { random: () => 1, nowMs: () => 0, pause: () => assert.fail('it pauses') };
+  const transport = withCredential(wsTransport, { principal: 'ops', secret: 'a secret' }, FAST, runtime);
+  const refused = transport.connect({ url: linkUrl('127.0.0.1', standby.port), handlers: inbox().handlers });
+  await assert.rejects(refused, { code: 'UNREACHABLE', reason: NOT_LEADING });
+
+  (await transport.connect({ url: leader.url, handlers: inbox().handlers })).close('done');
+});
+
+test('simultaneous failures double the backoff once', async (t) => {
+  const { url } = await serve(t);
+  const pauses: number[] = [];
+  const runtime: Runtime = { random: () => 1, nowMs: () => 0, pause: (ms) => Promise.resolve(void pauses.push(ms)) };
+  const transport = withCredential(wsTransport, { principal: 'ops', secret: 'no' }, FAST, runtime);
+
+  await Promise.all([1, 2, 3].map(() => refusal(transport, url)));
+  await refusal(transport, url);
+  assert.deepEqual(pauses, [2 * FAST.backoffFactorMs]);
 });
 
 test('finds the opcode of a frame without decoding it', () => {
