@@ -77,8 +77,8 @@ export function reloadingOnHangup(start: () => Promise<Daemon>): Promise<Daemon>
 
 /** Runs a started daemon until it is stopped or ends. Returns the exit code. */
 export async function serve(daemon: Daemon, out: (line: string) => void): Promise<number> {
-  process.send?.({ ready: daemon.address } satisfies ReadyMessage);
   const stopped = untilStopped().then((reason) => ({ reason, code: 0 }));
+  process.send?.({ ready: daemon.address } satisfies ReadyMessage);
   const end = await Promise.race([stopped, ...(daemon.ended === undefined ? [] : [daemon.ended])]);
   const { reason, code } = typeof end === 'string' ? { reason: end, code: 1 } : end;
   out(`stopping: ${reason}`);

@@ -7,11 +7,11 @@ import type { Fields } from '../../../base/fields.js';
 import { AGENT_SETTINGS } from '../../../daemon/settings/agent-settings.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { UP_SETTINGS } from '../../../daemon/settings/up-settings.js';
-import { createLogger } from '../../../platform/telemetry/logger.js';
+import { createLogger, type Logger } from '../../../platform/telemetry/logger.js';
 import { engineOf } from '../engine-flags.js';
 import { cancellable } from '../interrupts.js';
 import { addAgentVerbs } from '../operators/agent-commands.js';
-import { reloadingOnHangup, reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
+import { type Daemon, reloadingOnHangup, reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
 import { stopEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import { configOf, sourceOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
@@ -20,6 +20,13 @@ type Done = (code: number) => void;
 
 /** Users of tasks and images can read what an agent creates for them. Private files have modes of their own. */
 const READABLE = 0o022;
+
+/** Whoever reads the address may send SIGTERM at once, so the handlers of signals are installed before it is printed. */
+function serveAndAnnounce(name: string, daemon: Daemon, logger: Logger, context: CommandContext): Promise<number> {
+  const ended = serve(daemon, (line) => logger.log('info', line));
+  context.out(`mete ${name} on ${urlOf(daemon)}`);
+  return ended;
+}
 
 async function runMaster(flags: Fields, context: CommandContext): Promise<number> {
   const config = configOf(MASTER_SETTINGS, flags, context);
@@ -37,8 +44,7 @@ async function runMaster(flags: Fields, context: CommandContext): Promise<number
   // A master needs esbuild only to load its sorters.
   await stopEsbuild();
 
-  context.out(`mete master on ${urlOf(daemon)}`);
-  return serve(daemon, (line) => logger.log('info', line));
+  return serveAndAnnounce('master', daemon, logger, context);
 }
 
 async function runAgent(flags: Fields, context: CommandContext): Promise<number> {
@@ -57,8 +63,7 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
   const daemon = await reloadingOnHangup(() =>
     startAgentProcess(config, { ...context, logger, source, stop: () => stop, handlesSignals: true }),
   );
-  context.out(`mete agent on ${urlOf(daemon)}`);
-  return serve(daemon, (line) => logger.log('info', line));
+  return serveAndAnnounce('agent', daemon, logger, context);
 }
 
 async function runUp(flags: Fields, context: CommandContext): Promise<number> {
