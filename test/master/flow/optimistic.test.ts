@@ -179,7 +179,7 @@ function guaranteedHolder() {
   return { world, agents, holder, exclusive };
 }
 
-test('the offers that fit into a guarantee stay exclusive, so a launch on them waits for nobody', () => {
+test('the offers that fit into a guarantee stay exclusive, so a launch on them starts at once', () => {
   const { world, agents, holder, exclusive } = guaranteedHolder();
   const other = world.framework();
   world.advance(5000);

@@ -21,7 +21,7 @@ type Done = (code: number) => void;
 /** Users of tasks and images can read what an agent creates for them. Private files have modes of their own. */
 const READABLE = 0o022;
 
-/** Whoever reads the address may send SIGTERM at once, so the handlers of signals are installed before it is printed. */
+/** Installs the signal handlers first, since a parent process may send SIGTERM as soon as it reads the address. */
 function serveAndAnnounce(name: string, daemon: Daemon, logger: Logger, context: CommandContext): Promise<number> {
   const ended = serve(daemon, (line) => logger.log('info', line));
   context.out(`mete ${name} on ${urlOf(daemon)}`);
