@@ -8,15 +8,18 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { outputOf } from '../agent/command-tasks/peers/programs.js';
+import { duration } from './numbers.js';
+import { summarize } from './statistics.js';
 
 export interface Comparison<Sample> {
   /** `install` returns the version. */
   readonly peers: Readonly<Record<string, { title: string; install?: (directory: string) => string }>>;
   /** Gets the name of a peer, where it is installed, and a work directory. Sends a sample, or an error as text. */
   readonly program: URL;
-  readonly runs: number;
   readonly tableOf: (titles: ReadonlyMap<string, string>, samples: ReadonlyMap<string, readonly Sample[]>) => string;
 }
+
+const RUNS = 3;
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const EXIT_INTERRUPTED = 130;
@@ -39,6 +42,12 @@ while os.wait()[0] != child:
 
 /** The `unshare` of the peer that runs. Killing it ends all processes of its namespaces. */
 let running: ChildProcess | null = null;
+
+/** A cell of a table: the median of the runs that have measured this time. */
+export function medianTime(timesMs: readonly (number | null | undefined)[]): string {
+  const known = timesMs.flatMap((timeMs) => timeMs ?? []);
+  return known.length === 0 ? '–' : duration(summarize(known).median, 'ms');
+}
 
 /** The arguments of `unshare` that run a program in the namespaces. */
 export function isolated(program: readonly string[]): string[] {
@@ -80,14 +89,14 @@ function installAll<Sample>({ peers }: Comparison<Sample>, directory: string): M
 
 /** Measures all peers by turns; adds their samples. Returns the failures, whose peers are not measured again. */
 async function measureAll<Sample>(
-  { peers, program, runs }: Comparison<Sample>,
+  { peers, program }: Comparison<Sample>,
   directory: string,
   samples: Map<string, Sample[]>,
 ): Promise<string[]> {
   const failures: string[] = [];
-  for (let run = 1; run <= runs; run++) {
+  for (let run = 1; run <= RUNS; run++) {
     for (const [name, found] of samples) {
-      console.error(`run ${run} of ${runs}: ${peers[name]!.title}`);
+      console.error(`run ${run} of ${RUNS}: ${peers[name]!.title}`);
       const answer = await measureOnce<Sample>(program, name, directory);
       if (typeof answer !== 'string') {
         found.push(answer);

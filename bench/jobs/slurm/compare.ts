@@ -3,9 +3,7 @@
  * needs root, Java and Maven. METE_SLURM_JOBS sets the sizes, and METE_WORKFLOW_JOBS that of the workflows alone.
  */
 import { markdownTable } from '../../harness/markdown.js';
-import { duration } from '../../harness/numbers.js';
-import { compareWithPeers } from '../../harness/peers.js';
-import { summarize } from '../../harness/statistics.js';
+import { compareWithPeers, medianTime } from '../../harness/peers.js';
 import { installSlurm } from './real-slurm.js';
 import { installWorkflowTools, ROWS, type Sample } from './workloads.js';
 
@@ -16,17 +14,13 @@ const PEERS = {
 
 function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<string, readonly Sample[]>): string {
   const rows = Object.entries(ROWS).map(([row, title]) => {
-    const medians = [...samples.values()].map((all) => {
-      const values = all.flatMap((sample) => sample[row as keyof Sample] ?? []);
-      return values.length === 0 ? '–' : duration(summarize(values).median, 'ms');
-    });
+    const medians = [...samples.values()].map((all) => medianTime(all.map((one) => one[row as keyof Sample])));
     return [title, ...medians];
   });
   const head = ['wall time', ...[...samples.keys()].map((name) => titles.get(name)!)];
   return markdownTable(head, rows);
 }
 
-/** One run takes several minutes, so there is no second. */
 export function comparePeers(): Promise<boolean> {
-  return compareWithPeers({ peers: PEERS, program: new URL('./measure.js', import.meta.url), runs: 1, tableOf });
+  return compareWithPeers({ peers: PEERS, program: new URL('./measure.js', import.meta.url), tableOf });
 }

@@ -1,7 +1,7 @@
 /** Compares `connect` with other pools of workers. */
 import { markdownTable } from '../../harness/markdown.js';
-import { duration } from '../../harness/numbers.js';
-import { compareWithPeers } from '../../harness/peers.js';
+import { compareWithPeers, medianTime } from '../../harness/peers.js';
+import { summarize } from '../../harness/statistics.js';
 import { PEERS, type Sample } from './pools.js';
 
 const HEAD = [
@@ -14,16 +14,15 @@ const HEAD = [
 ];
 
 function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<string, readonly Sample[]>): string {
-  const time = (ms: number | null): string => (ms === null ? '–' : duration(ms, 'ms'));
-  const rows = [...samples].flatMap(([name, all]) =>
-    all.map(({ callMs, perSecond, largeMs, efficientMs, otherMs }) => {
-      const rate = `${Math.round(perSecond).toLocaleString('en')}/s`;
-      return [titles.get(name)!, time(callMs), rate, time(largeMs), time(efficientMs), time(otherMs)];
-    }),
-  );
+  const rows = [...samples].map(([name, all]) => {
+    const time = (figure: keyof Sample): string => medianTime(all.map((one) => one[figure]));
+    const perSecond = summarize(all.map((one) => one.perSecond)).median;
+    const rate = `${Math.round(perSecond).toLocaleString('en')}/s`;
+    return [titles.get(name)!, time('callMs'), rate, time('largeMs'), time('efficientMs'), time('otherMs')];
+  });
   return markdownTable(HEAD, rows);
 }
 
 export function comparePeers(): Promise<boolean> {
-  return compareWithPeers({ peers: PEERS, program: new URL('./measure.js', import.meta.url), runs: 1, tableOf });
+  return compareWithPeers({ peers: PEERS, program: new URL('./measure.js', import.meta.url), tableOf });
 }
