@@ -14,6 +14,7 @@ import { lateRequests, resolvesLate } from './late-imports.js';
 import { folderOf, type Package, packageOf } from './package-folders.js';
 
 const SCRIPT = /\.[cm]?[jt]sx?$/;
+const JAVASCRIPT = ['.js', '.cjs', '.mjs'];
 const CODE = /\.(?:[cm]?[jt]s|wasm|node)$/;
 
 /** Any variable may hold the folder of the module. A false alarm only sends more code. */
@@ -37,6 +38,14 @@ function staysAtHome(path: string, isFolder: boolean, module: string): boolean {
   return isIgnored(path) || isIgnored(realpathSync(path));
 }
 
+/** The files below a folder, without hidden ones and packages. */
+function filesIn(folder: string, wantedExtensions?: readonly string[]): string[] {
+  const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
+  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits, wantedExtensions });
+  const entries = orElse(() => [...walk.entriesOf(folder, '')], []);
+  return entries.filter(({ kind }) => kind === 'file').map(({ name }) => name);
+}
+
 /** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
 export function matchesOf(module: string, request: Request): string[] {
   const [start = ''] = request;
@@ -50,20 +59,16 @@ export function matchesOf(module: string, request: Request): string[] {
   const source = literals.reduce((all, part) => `${all}${all.endsWith('/') ? '.*' : '[^/]*'}${part}`);
   const pattern = new RegExp(String.raw`^${source}(?:(?:/index)?\.\w+)?$`);
 
-  // The request names its folder, so scripts match even if that is ignored, as generated code often is. Data does not.
-  const takesData = !staysAtHome(folder, true, module);
-  // A request such as `./${name}` says too little to send the JSON files of a whole project.
-  const mayBeJson = takesData && /[^./]/.test(request.join(''));
-  const isText = takesData && request.at(-1)!.endsWith('.txt');
+  // A request such as `./${name}` says too little to send the JSON files of a whole project, or ignored scripts.
+  const isSpecific = /[^./]/.test(request.join(''));
+  const dataName = request.at(-1)!.endsWith('.txt') ? /\.(?:txt|json)$/ : /\.json$/;
 
-  const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
-  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits });
-  return orElse(() => [...walk.entriesOf(folder, '')], [])
-    .filter(
-      ({ kind, name }) => kind === 'file' && (isText || SCRIPT.test(name) || (mayBeJson && name.endsWith('.json'))),
-    )
-    .map(({ name }) => prefix + name)
-    .filter((name) => pattern.test(name));
+  // Generated code is often ignored as a whole (`gen`, `gen/*`, `*.js`). Its scripts still match; its data does not.
+  const scripts = filesIn(folder, isSpecific ? JAVASCRIPT : undefined).filter((name) => SCRIPT.test(name));
+  const takesData = isSpecific && !staysAtHome(folder, true, module);
+  const data = takesData ? filesIn(folder).filter((name) => dataName.test(name)) : [];
+
+  return [...scripts, ...data].map((name) => prefix + name).filter((name) => pattern.test(name));
 }
 
 export class NamedFiles {

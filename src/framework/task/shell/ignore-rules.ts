@@ -27,6 +27,15 @@ class IgnoreFile {
     const { ignored, unignored } = patterns.test([...parents, name].join('/'));
     return ignored || unignored ? ignored : null;
   }
+
+  /** A copy without the patterns that exclude one of these names. */
+  allowing(parents: readonly string[], names: readonly string[]): IgnoreFile {
+    const kept = this.text.split(/\r?\n/).filter((line) => {
+      const pattern = new IgnoreFile(line);
+      return names.every((name) => pattern.excludes(parents, name) !== true);
+    });
+    return new IgnoreFile(kept.join('\n'));
+  }
 }
 
 /** The files that apply in a folder, from the innermost, each with the path from it to that folder. */
@@ -71,6 +80,13 @@ export function rulesIn(folder: string, above: IgnoreRules): IgnoreRules {
 /** The rules of a folder as they apply in one of its subfolders. */
 export function rulesBelow(rules: IgnoreRules, name: string): IgnoreRules {
   return rules.map((chain) => chain.map(({ file, parents }) => ({ file, parents: [...parents, name] })));
+}
+
+/** The rules of a folder without the patterns that exclude all its files with one of these extensions, as `*` does. */
+export function rulesAllowing(rules: IgnoreRules, extensions: readonly string[]): IgnoreRules {
+  // No file has a NUL in its name, so only wildcards match these.
+  const names = extensions.map((extension) => `\0${extension}`);
+  return rules.map((chain) => chain.map(({ file, parents }) => ({ file: file.allowing(parents, names), parents })));
 }
 
 /** Whether the rules of a folder exclude one of its entries. The innermost file that has a matching pattern decides. */

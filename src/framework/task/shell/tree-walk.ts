@@ -23,6 +23,7 @@ import {
   pathBelow,
   ruleFilesAbove,
   rulesAbove,
+  rulesAllowing,
   rulesBehindLink,
   rulesBelow,
   rulesIn,
@@ -37,6 +38,8 @@ export interface WalkOptions {
   readonly keepsLinks: boolean;
   /** What becomes of the entries that `.meteignore` names; default: they are left out. */
   readonly ignored?: 'left-out' | 'marked' | 'sent';
+  /** Patterns that would ignore all files of the named folder with one of these extensions do not apply. */
+  readonly wantedExtensions?: readonly string[] | undefined;
   /** Leaves out an entry unseen, by its name in the sandbox. */
   readonly omits?: (name: string) => boolean;
   readonly warn?: (text: string) => void;
@@ -142,7 +145,7 @@ export class TreeWalk {
   }
 
   private nodeAt(place: Place, found: Stats, isRoot: boolean): TreeNode {
-    const { keepsLinks, observe } = this.options;
+    const { keepsLinks, observe, wantedExtensions } = this.options;
     const { path, name, around } = place;
     const isNamed = place.roots.length === 0;
     const entry: TreeEntry = {
@@ -172,10 +175,11 @@ export class TreeWalk {
 
     const parts = readdirSync(pathOf(path), 'buffer').map(nameOf).sort();
     if (parts.includes(IGNORE_FILE)) observe?.(join(path, IGNORE_FILE));
+    const rules = place.rules.length === 0 ? [] : rulesIn(path, place.rules);
     const folder = {
       ...place,
       roots: isRoot ? [{ realPath, name }, ...place.roots] : place.roots,
-      rules: place.rules.length === 0 ? [] : rulesIn(path, place.rules),
+      rules: isNamed && wantedExtensions !== undefined ? rulesAllowing(rules, wantedExtensions) : rules,
       around: [realPath, ...around],
     };
     return { entry, isIgnored: place.isIgnored, children: () => this.nodesIn(folder, parts, isNamed) };
