@@ -64,6 +64,7 @@ export const SERVERS = [
   'e2e/custom-sorter',
   'e2e/detached',
   'e2e/disk-faults',
+  'e2e/early-signal',
   'e2e/failover',
   'e2e/ordinary-code',
   'e2e/file-store',

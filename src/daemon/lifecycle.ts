@@ -75,10 +75,15 @@ export function reloadingOnHangup(start: () => Promise<Daemon>): Promise<Daemon>
   return started;
 }
 
-/** Runs a started daemon until it is stopped or ends. Returns the exit code. */
-export async function serve(daemon: Daemon, out: (line: string) => void): Promise<number> {
+/**
+ * Runs a started daemon until it is stopped or ends. Returns the exit code. `announce` prints its address. The signal
+ * handlers are installed first, since a parent process may send SIGTERM as soon as it reads the address.
+ */
+export async function serve(daemon: Daemon, announce: () => void, out: (line: string) => void): Promise<number> {
   const stopped = untilStopped().then((reason) => ({ reason, code: 0 }));
+  announce();
   process.send?.({ ready: daemon.address } satisfies ReadyMessage);
+
   const end = await Promise.race([stopped, ...(daemon.ended === undefined ? [] : [daemon.ended])]);
   const { reason, code } = typeof end === 'string' ? { reason: end, code: 1 } : end;
   out(`stopping: ${reason}`);

@@ -9,7 +9,6 @@ import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { UP_SETTINGS } from '../../../daemon/settings/up-settings.js';
 import { createLogger, type Logger } from '../../../platform/telemetry/logger.js';
 import { engineOf } from '../engine-flags.js';
-import { cancellable } from '../interrupts.js';
 import { addAgentVerbs } from '../operators/agent-commands.js';
 import { type Daemon, reloadingOnHangup, reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
 import { stopEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
@@ -21,11 +20,9 @@ type Done = (code: number) => void;
 /** Users of tasks and images can read what an agent creates for them. Private files have modes of their own. */
 const READABLE = 0o022;
 
-/** Installs the signal handlers first, since a parent process may send SIGTERM as soon as it reads the address. */
 function serveAndAnnounce(name: string, daemon: Daemon, logger: Logger, context: CommandContext): Promise<number> {
-  const ended = serve(daemon, (line) => logger.log('info', line));
-  context.out(`mete ${name} on ${urlOf(daemon)}`);
-  return ended;
+  const announce = (): void => context.out(`mete ${name} on ${urlOf(daemon)}`);
+  return serve(daemon, announce, (line) => logger.log('info', line));
 }
 
 async function runMaster(flags: Fields, context: CommandContext): Promise<number> {
@@ -67,10 +64,8 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
 }
 
 async function runUp(flags: Fields, context: CommandContext): Promise<number> {
-  const { startUp, upConfigOf } = await import('./up.js');
-  const config = upConfigOf(flags, context);
-  const cluster = await cancellable(({ signal }) => startUp(config, context, signal));
-  return serve(cluster, context.out);
+  const { serveCluster, upConfigOf } = await import('./up.js');
+  return serveCluster(upConfigOf(flags, context), context);
 }
 
 export function addDaemonCommands(program: Command, context: CommandContext, done: Done): void {

@@ -13,9 +13,10 @@ import { printLot } from '../../../resources/print-text.js';
 import { countRanges, type Ranges } from '../../../resources/ranges.js';
 import type { Resources } from '../../../resources/resources.js';
 import { type LocalCluster, startLocalCluster } from '../../../daemon/local-cluster.js';
-import { type Daemon, urlOf } from '../../../daemon/lifecycle.js';
+import { type Daemon, serve, urlOf } from '../../../daemon/lifecycle.js';
 import { configOf } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
+import { cancellable } from '../interrupts.js';
 
 const FIRST_PORT = 31_000;
 const PORTS = 1000;
@@ -110,7 +111,7 @@ export async function startCluster(
   const common = ['--transport', options.transport, '--log-level', options.logLevel, '--log-format', logFormat];
   common.push(...tlsFlags(options));
   // All processes append to the same file; each line contains the process name.
-  // `startUp` warns instead.
+  // `serveCluster` warns instead.
   common.push('--insecure');
   if (options.allowedHosts !== undefined) common.push('--allowed-hosts', options.allowedHosts.join(','));
   if (logFile !== undefined) common.push('--log-file', resolve(logFile));
@@ -131,16 +132,21 @@ export async function startCluster(
   });
 }
 
-/** Starts the cluster as a daemon and prints its address. */
-export async function startUp(config: UpConfiguration, context: CommandContext, signal: AbortSignal): Promise<Daemon> {
+/** Starts the cluster, prints its address, and runs it until it is stopped. Returns the exit code. */
+export async function serveCluster(config: UpConfiguration, context: CommandContext): Promise<number> {
   const { out, err } = context;
   const exposure = clusterExposure(config);
   if (exposure !== null) err(`mete: warning: ${exposure}`);
-  const cluster = await startCluster(config, context, signal);
+
+  const cluster = await cancellable(({ signal }) => startCluster(config, context, signal));
   const isSecure = config.tlsCert !== undefined;
-  const url = urlOf({ address: cluster.master, isSecure });
-  out(`mete master on ${url}, ${counted(config.agents, 'agent')}; logs and sandboxes in ${cluster.workDir}`);
-  const how = isSecure ? `${url} --tls-ca ${config.tlsCa ?? 'FILE'}` : cluster.master;
-  out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
-  return { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };
+  const daemon: Daemon = { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };
+
+  const announce = (): void => {
+    const url = urlOf(daemon);
+    const how = isSecure ? `${url} --tls-ca ${config.tlsCa ?? 'FILE'}` : cluster.master;
+    out(`mete master on ${url}, ${counted(config.agents, 'agent')}; logs and sandboxes in ${cluster.workDir}`);
+    out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
+  };
+  return serve(daemon, announce, out);
 }

@@ -285,8 +285,9 @@ async function serveReplay(path: string, flags: ReplayFlags, context: CommandCon
     await position.move({ atMs: startMs + timeOf(at, startMs, context) });
   }
   warnAboutOtherRules(position.replay, context);
-  context.out(`${path} is open at http://${server.address}/; Ctrl-C ends it`);
-  return serve(server, context.out);
+
+  const announce = (): void => context.out(`${path} is open at http://${server.address}/; Ctrl-C ends it`);
+  return serve(server, announce, context.out);
 }
 
 function exportJournal(path: string, flags: ReplayFlags, context: CommandContext): number {
