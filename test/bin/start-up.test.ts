@@ -75,3 +75,24 @@ test('mete run loads a job also from cached bytecode, and a master caches its ow
   assert.equal((await master.ended).code, 0);
   assert.ok(cacheOf('master'));
 });
+
+test('a program that connects to a cluster loads neither master nor agent', async () => {
+  const program = join(ground.directory, 'client.mjs');
+  writeFileSync(
+    program,
+    `import { Session } from 'node:inspector';
+    import { connect } from ${JSON.stringify(new URL('../../dist/src/index.js', import.meta.url))};
+
+    const cluster = await connect(process.argv[2]);
+    await cluster.close();
+
+    const session = new Session();
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url));
+    session.post('Debugger.enable');`,
+  );
+
+  const loaded = await ground.succeed([cluster.master], { program });
+  assert.match(loaded, /calls\/open-cluster\.js/);
+  assert.doesNotMatch(loaded, /daemon\/(master|agent)\.js/);
+});

@@ -8,7 +8,7 @@ import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
 import { checkNames } from '../check-options.js';
 import { ClusterClient, type ClusterPlace } from './cluster.js';
 import type { Cluster, ConnectOptions } from './cluster-types.js';
-import { openAgent, openMaster } from '../services/open-services.js';
+import { startAgent, startMaster } from '../services/services.js';
 
 const OPTIONS = [
   'local',
@@ -25,9 +25,9 @@ const PACKAGE_NAME = /^(@[\w.-]+\/)?\w[\w.-]*$/;
 
 /** A master and an agent in this process. */
 async function startLocal(): Promise<ClusterPlace> {
-  const master = await openMaster({ port: 0 });
+  const master = await startMaster({ port: 0 });
   try {
-    const agent = await openAgent({ master: master.url });
+    const agent = await startAgent({ master: master.url });
     const release = async (): Promise<void> => {
       await agent.close();
       await master.close();
