@@ -63,6 +63,8 @@ export class RunTimeNames {
   private readonly certain = new Map<string, string>();
   /** By folder of a project, the strings in its code that may name a package. */
   private readonly mentions = new Map<string, Set<string>>();
+  /** By directory, the project around it. Finding that reads a manifest in each folder on the way. */
+  private readonly projects = new Map<string, string | null>();
   /** The folders of the installed packages whose code the bundler has reached. */
   private readonly reached = new Set<string>();
   /** Whose code computes the whole name of a package. */
@@ -79,7 +81,7 @@ export class RunTimeNames {
   note(path: string, text: string): void {
     const owner = packageOf(path);
     if (owner !== null) this.reached.add(owner.folder);
-    const project = owner === null ? projectAround(dirname(path)) : null;
+    const project = owner === null ? this.projectOf(dirname(path)) : null;
     if (project !== null && project === findPackageFolder()) return;
 
     for (const load of text.matchAll(COMPUTED)) {
@@ -132,6 +134,11 @@ export class RunTimeNames {
       .flatMap((project) => [...dependenciesOf(project, true)])
       .map(([name, folder]) => ({ name, folder }))
       .filter(({ name, folder }) => name !== 'mete' && packageOf(`${folder}/`) !== null);
+  }
+
+  private projectOf(directory: string): string | null {
+    if (!this.projects.has(directory)) this.projects.set(directory, projectAround(directory));
+    return this.projects.get(directory) ?? null;
   }
 
   /** A plugin is a dependency that nothing imports. One that the project imports and also names must not exist twice. */
