@@ -31,6 +31,20 @@ for (const [ignoreFile, patterns] of [
   });
 }
 
+for (const [pattern, request, script] of [
+  ['deep/', ['./', '/deep/b.cjs'], './gen/deep/b.cjs'],
+  ['deep/', ['./', '/deep/b'], './gen/deep/b.cjs'],
+  ['*.local.js', ['./gen/', '.local.js'], './gen/db.local.js'],
+] as const) {
+  test(`the pattern ${pattern} does not apply to ${request.join('NAME')}, which spells it out`, (t) => {
+    assert.deepEqual(matchesOf(moduleBeside(t, '.meteignore', pattern), request), [script]);
+  });
+}
+
+test('an ignored subfolder that the request does not name stays at home', (t) => {
+  assert.deepEqual(matchesOf(moduleBeside(t, '.meteignore', 'gen/*\ndeep/'), ['./gen/', '']), ['./gen/a.js']);
+});
+
 test('data matches unless it is ignored', (t) => {
   assert.deepEqual(matchesOf(moduleBeside(t, '.meteignore', ''), ['./gen/', '']), [...SCRIPTS, './gen/keys.json']);
 });

@@ -14,8 +14,10 @@ import { lateRequests, resolvesLate } from './late-imports.js';
 import { folderOf, type Package, packageOf } from './package-folders.js';
 
 const SCRIPT = /\.[cm]?[jt]sx?$/;
-const JAVASCRIPT = ['.js', '.cjs', '.mjs'];
 const CODE = /\.(?:[cm]?[jt]s|wasm|node)$/;
+
+/** Stands for the computed part of a path. No file has a NUL in its name, so only a wildcard matches it. */
+const ANY_NAME = '\0';
 
 /** Any variable may hold the folder of the module. A false alarm only sends more code. */
 const FOLDER = String.raw`(?:\b__dirname|import\.meta\.dirname|import\.meta\.url\)\)|\b(?:join|resolve)\)?\([\w$]+(?=,))`;
@@ -39,9 +41,9 @@ function staysAtHome(path: string, isFolder: boolean, module: string): boolean {
 }
 
 /** The files below a folder, without hidden ones and packages. */
-function filesIn(folder: string, wantedExtensions?: readonly string[]): string[] {
+function filesIn(folder: string, allowedPaths?: readonly string[]): string[] {
   const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
-  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits, wantedExtensions });
+  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits, allowedPaths });
   const entries = orElse(() => [...walk.entriesOf(folder, '')], []);
   return entries.filter(({ kind }) => kind === 'file').map(({ name }) => name);
 }
@@ -63,8 +65,12 @@ export function matchesOf(module: string, request: Request): string[] {
   const isSpecific = /[^./]/.test(request.join(''));
   const dataName = request.at(-1)!.endsWith('.txt') ? /\.(?:txt|json)$/ : /\.json$/;
 
-  // Generated code is often ignored as a whole (`gen`, `gen/*`, `*.js`). Its scripts still match; its data does not.
-  const scripts = filesIn(folder, isSpecific ? JAVASCRIPT : undefined).filter((name) => SCRIPT.test(name));
+  // Generated code is often ignored. A pattern that excludes the script whatever name is computed (`gen/*`, `*.js`)
+  // would make every call fail, so it does not apply. A pattern that picks some of the scripts may protect a secret.
+  const anyPath = request.join(ANY_NAME).slice(prefix.length);
+  const anyScript = SCRIPT.test(anyPath) ? [anyPath] : ['.js', '.cjs', '.mjs'].map((extension) => anyPath + extension);
+  const scripts = filesIn(folder, isSpecific ? anyScript : undefined).filter((name) => SCRIPT.test(name));
+
   const takesData = isSpecific && !staysAtHome(folder, true, module);
   const data = takesData ? filesIn(folder).filter((name) => dataName.test(name)) : [];
 

@@ -28,11 +28,11 @@ class IgnoreFile {
     return ignored || unignored ? ignored : null;
   }
 
-  /** A copy without the patterns that exclude one of these names. */
-  allowing(parents: readonly string[], names: readonly string[]): IgnoreFile {
+  /** A copy without the patterns that exclude one of these paths below `parents`, or a folder on the way to it. */
+  allowing(parents: readonly string[], paths: readonly string[]): IgnoreFile {
     const kept = this.text.split(/\r?\n/).filter((line) => {
       const pattern = new IgnoreFile(line);
-      return names.every((name) => pattern.excludes(parents, name) !== true);
+      return !paths.some((path) => pattern.excludes(parents, path) === true);
     });
     return new IgnoreFile(kept.join('\n'));
   }
@@ -82,11 +82,9 @@ export function rulesBelow(rules: IgnoreRules, name: string): IgnoreRules {
   return rules.map((chain) => chain.map(({ file, parents }) => ({ file, parents: [...parents, name] })));
 }
 
-/** The rules of a folder without the patterns that exclude all its files with one of these extensions, as `*` does. */
-export function rulesAllowing(rules: IgnoreRules, extensions: readonly string[]): IgnoreRules {
-  // No file has a NUL in its name, so only wildcards match these.
-  const names = extensions.map((extension) => `\0${extension}`);
-  return rules.map((chain) => chain.map(({ file, parents }) => ({ file: file.allowing(parents, names), parents })));
+/** The rules of a folder without the patterns that would exclude one of these paths in it. */
+export function rulesAllowing(rules: IgnoreRules, paths: readonly string[]): IgnoreRules {
+  return rules.map((chain) => chain.map(({ file, parents }) => ({ file: file.allowing(parents, paths), parents })));
 }
 
 /** Whether the rules of a folder exclude one of its entries. The innermost file that has a matching pattern decides. */

@@ -38,8 +38,8 @@ export interface WalkOptions {
   readonly keepsLinks: boolean;
   /** What becomes of the entries that `.meteignore` names; default: they are left out. */
   readonly ignored?: 'left-out' | 'marked' | 'sent';
-  /** Patterns that would ignore all files of the named folder with one of these extensions do not apply. */
-  readonly wantedExtensions?: readonly string[] | undefined;
+  /** Paths in the named folder. The patterns of `.meteignore` that would exclude one of them do not apply at all. */
+  readonly allowedPaths?: readonly string[] | undefined;
   /** Leaves out an entry unseen, by its name in the sandbox. */
   readonly omits?: (name: string) => boolean;
   readonly warn?: (text: string) => void;
@@ -145,7 +145,7 @@ export class TreeWalk {
   }
 
   private nodeAt(place: Place, found: Stats, isRoot: boolean): TreeNode {
-    const { keepsLinks, observe, wantedExtensions } = this.options;
+    const { keepsLinks, observe, allowedPaths } = this.options;
     const { path, name, around } = place;
     const isNamed = place.roots.length === 0;
     const entry: TreeEntry = {
@@ -179,7 +179,7 @@ export class TreeWalk {
     const folder = {
       ...place,
       roots: isRoot ? [{ realPath, name }, ...place.roots] : place.roots,
-      rules: isNamed && wantedExtensions !== undefined ? rulesAllowing(rules, wantedExtensions) : rules,
+      rules: isNamed && allowedPaths !== undefined ? rulesAllowing(rules, allowedPaths) : rules,
       around: [realPath, ...around],
     };
     return { entry, isIgnored: place.isIgnored, children: () => this.nodesIn(folder, parts, isNamed) };
