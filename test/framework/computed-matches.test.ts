@@ -33,7 +33,6 @@ for (const [ignoreFile, patterns] of [
 
 for (const [pattern, request, script] of [
   ['deep/', ['./', '/deep/b.cjs'], './gen/deep/b.cjs'],
-  ['deep/', ['./', '/deep/b'], './gen/deep/b.cjs'],
   ['*.local.js', ['./gen/', '.local.js'], './gen/db.local.js'],
 ] as const) {
   test(`the pattern ${pattern} does not apply to ${request.join('NAME')}, which spells it out`, (t) => {
@@ -43,6 +42,13 @@ for (const [pattern, request, script] of [
 
 test('an ignored subfolder that the request does not name stays at home', (t) => {
   assert.deepEqual(matchesOf(moduleBeside(t, '.meteignore', 'gen/*\ndeep/'), ['./gen/', '']), ['./gen/a.js']);
+});
+
+test('a request that ends in a fixed name without an extension overrides no pattern', (t) => {
+  const module = moduleBeside(t, '.meteignore', 'deep/');
+  assert.deepEqual(matchesOf(module, ['./', '/a']), ['./gen/a.js']);
+  assert.deepEqual(matchesOf(module, ['./', '/private']), []);
+  assert.deepEqual(matchesOf(module, ['./', '/deep/b']), []);
 });
 
 test('data matches unless it is ignored', (t) => {

@@ -48,6 +48,12 @@ function filesIn(folder: string, allowedPaths?: readonly string[]): string[] {
   return entries.filter(({ kind }) => kind === 'file').map(({ name }) => name);
 }
 
+/** The scripts whose whole name, with its extension, a computed path can spell. `NAME/secrets` spells none. */
+function scriptsSpelledBy(path: string): string[] {
+  if (path.endsWith(ANY_NAME)) return ['.js', '.cjs', '.mjs'].map((extension) => path + extension);
+  return SCRIPT.test(path) ? [path] : [];
+}
+
 /** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
 export function matchesOf(module: string, request: Request): string[] {
   const [start = ''] = request;
@@ -67,9 +73,8 @@ export function matchesOf(module: string, request: Request): string[] {
 
   // Generated code is often ignored. A pattern that excludes the script whatever name is computed (`gen/*`, `*.js`)
   // would make every call fail, so it does not apply. A pattern that picks some of the scripts may protect a secret.
-  const anyPath = request.join(ANY_NAME).slice(prefix.length);
-  const anyScript = SCRIPT.test(anyPath) ? [anyPath] : ['.js', '.cjs', '.mjs'].map((extension) => anyPath + extension);
-  const scripts = filesIn(folder, isSpecific ? anyScript : undefined).filter((name) => SCRIPT.test(name));
+  const allowedPaths = isSpecific ? scriptsSpelledBy(request.join(ANY_NAME).slice(prefix.length)) : undefined;
+  const scripts = filesIn(folder, allowedPaths).filter((name) => SCRIPT.test(name));
 
   const takesData = isSpecific && !staysAtHome(folder, true, module);
   const data = takesData ? filesIn(folder).filter((name) => dataName.test(name)) : [];
