@@ -90,7 +90,10 @@ export interface Layout {
    * The minimum and maximum number of agents that the gang may span. Null if each task must run on a different agent.
    */
   readonly agents: { readonly min: number; readonly max: number } | null;
-  /** The total resources of the next task or gang (`startAmounts` in cluster/quotas.ts), cached for one scan. */
+  /**
+   * Caches the result of `startAmounts` (cluster/quotas.ts): the resources that the request's next task or gang needs,
+   * summed over its agents. Valid only during the scan with the number `scan`.
+   */
   start: { readonly scan: number; readonly amounts: readonly number[] } | null;
 }
 
@@ -110,9 +113,11 @@ export interface Shape {
   /** How much one task needs of each resource in `kinds`. */
   readonly amounts: readonly number[];
   /**
-   * The minimum amount of each resource in `kinds` that the request takes per agent. This is the size of one task,
-   * unless the per-agent requirements (`layout`) ask for more. If `layout` is set, this array and `amounts` may contain
-   * zeros.
+   * The smallest amount of each resource in `kinds` that the request takes on any agent that it uses: the larger of one
+   * task's amount and the request's minimum per agent. Without a `layout`, it equals `amounts`.
+   *
+   * With a `layout`, both arrays may contain zeros. A request for 2 GPUs per agent, but none per task, has 0 in
+   * `amounts`. A request for all GPUs of an agent, however many there are, has 0 in both arrays.
    */
   readonly least: readonly number[];
   readonly layout: Layout | null;
@@ -126,7 +131,10 @@ export interface Shape {
   readonly gangSize: number;
   readonly maxPerAgent: number;
   readonly isService: boolean;
-  /** Whether the scheduler must assume that the new tasks cannot be preempted. */
+  /**
+   * Whether the tasks count as protected from preemption. A job declares this in advance. Other frameworks declare it
+   * only at launch, so their tasks are all assumed to be protected.
+   */
   readonly isProtected: boolean;
   /**
    * A bit mask (`AgentBar`) of the agent properties that the request's framework cannot work with, such as a remote
@@ -153,8 +161,8 @@ export interface TaskClass extends Shape {
   /** The ids of the agents that the tasks use only as a last resort. */
   avoided: ReadonlySet<string>;
   /**
-   * True for batch tasks that try to avoid agents with task failures. An agent is avoided only while the tasks could
-   * run elsewhere, so `avoided` must be recomputed whenever agents change.
+   * Whether these are batch tasks with a reason to avoid some agents, such as task failures there. If so, `avoided` is
+   * recomputed whenever agents change, because batch tasks avoid an agent only while other agents could run them.
    */
   mayAvoid: boolean;
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
@@ -214,7 +222,7 @@ export interface Entry {
   capabilities: ReadonlySet<string>;
   /** The number of tasks that have yet to start. */
   left: number;
-  /** The group of equivalent requests in which this request waits; null if it has no task left to start. */
+  /** The task class in which this request waits; null if the request has no task left to start. */
   taskClass: TaskClass | null;
   /**
    * The claims that keep the resources of this request's finished tasks free, so that its next tasks can reuse them.
@@ -223,12 +231,13 @@ export interface Entry {
 }
 
 /**
- * Resources that are kept free for a request, like a backfill reservation in Slurm. There are three kinds:
+ * Resources that are kept free for a request (the `owner`), like a backfill reservation in Slurm. `parts` lists the
+ * claimed agents. `kind` says what the resources are for:
  *
- * - `start`: for the request's next task or gang. `parts` is empty while older claims hold all suitable agents.
- * - `place`: for an instance of a service that has ended and will restart.
- * - `successor`: for the next task of a job with limited parallelism, after an earlier task has ended. The claim lasts
- *   until the job controller requests that next task. Meanwhile, not even the job itself may use the resources.
+ * - `start`: a waiting task or gang. The claim has no agents while older claims hold all suitable ones.
+ * - `place`: the restart of a service instance that has ended.
+ * - `successor`: the task that will replace a finished task, in a job that limits how many tasks run at once. The claim
+ *   lasts until the job controller requests the replacement. Until then no task of that job may use it either.
  */
 export interface Claim {
   readonly kind: 'start' | 'place' | 'successor';
@@ -250,8 +259,9 @@ export interface Claim {
    */
   isLending: boolean;
   /**
-   * Which tasks may borrow the claimed resources: any task, or only preemptible tasks with one of the listed pairs of
-   * priority and role (see `priorityClassOf`). Null until `updateLending` has run.
+   * Which tasks may borrow the claimed resources: `any`, or only tasks that the claim's owner could preempt. The set
+   * names those tasks by priority and role (`priorityClassOf`). Null until `updateLending` has run; null allows any
+   * task.
    */
   borrowers: 'any' | ReadonlySet<string> | null;
   /** Whether the claim was recovered after a failover, and some of its agents have yet to reregister. */

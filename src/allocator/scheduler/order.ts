@@ -9,8 +9,8 @@ const OVERDUE_MS = 2 * DAY_MS;
 
 interface Policy {
   /**
-   * The sorting penalty for long and large requests. A request with twice the duration is sorted as if it had arrived
-   * this much later. A request with twice the cpus gets 3/4 of this penalty.
+   * The sorting penalty for each doubling of a request's duration. With a value of 10 hours, a 2-hour job is sorted as
+   * if it had arrived 10 hours after a 1-hour job that was submitted with it. Doubling the cpus costs 3/4 as much.
    */
   readonly doublingMs: number;
   /**
@@ -55,11 +55,11 @@ export function isBefore(a: Entry, b: Entry): boolean {
 
 /** The sort key of a role, tier or user among its siblings. */
 export interface Standing {
-  /** The share of a role or user. A priority tier uses its negated number instead, so the highest tier sorts first. */
+  /** The share of a role or user; the smallest sorts first. For a tier it is `-tier`, so the highest tier is first. */
   readonly share: number;
   /**
-   * Breaks ties between equal shares. It is the later of two times: when the next request began to wait, and when its
-   * user was last served.
+   * Since when the user who is next in line has waited: since their next request arrived, or since they were last
+   * served if that is later. Among equal shares, the longest wait comes first.
    */
   readonly waitsSinceMs: number;
   readonly serial: number;

@@ -1,7 +1,7 @@
 /**
  * Chooses the agents on which resources are claimed (kept free) for a waiting request. Each agent has at most one such
- * claim, and older claims choose first. If a claim cannot get enough agents, all its suitable agents are off limits to
- * younger claims. This prevents starvation.
+ * claim, and older claims choose first. While an older claim cannot get enough agents, younger claims may not take any
+ * agent that it could use. Otherwise they could starve the older claim.
  */
 import type { AllocatorState } from '../../state.js';
 import { groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
@@ -14,14 +14,16 @@ import { updateLending } from './lending.js';
 import { LATE_MS, placementsOf, type Search, type TimeSlot, soonestSlots, visitSlots } from './soonest.js';
 
 /**
- * If a claim is this old and its start time is still unknown, it also claims a second agent, in case the first never
- * becomes free. A different second agent is chosen at an age of 30 s, 60 s, 120 s, and so on.
+ * The age at which a claim for a single task takes a second agent, if its start time is still unknown. The first agent
+ * may never become free. The second agent is replaced each time the claim's age doubles: at 30 s, 60 s, and so on.
  */
 const SECOND_AGENT_MS = 15_000;
 
 /**
- * Bounds the CPU time of optional searches by limiting how many agents they examine. The limit applies per pass when
- * improving existing claims, and per allocation interval when finding start times for new claims.
+ * The number of agents that optional searches may examine, which bounds their CPU time. It is used for two limits:
+ *
+ * - Searches for better agents for existing claims may examine this many in each pass.
+ * - Searches for the start times of new claims may examine this many in each allocation interval.
  */
 const ROWS_PER_PASS = 50_000;
 
@@ -44,8 +46,8 @@ export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass
 }
 
 /**
- * Whether the task class may use reserved resources. Using them takes no further quota, because reservations count
- * against the limit even while they are idle.
+ * Whether any agent has reserved resources that the task class may use. Tasks need no spare quota to run on those,
+ * because a reservation already counts against the quota limit while it is idle.
  */
 export function hasReservations(cache: SchedulerCache, taskClass: TaskClass): boolean {
   return cache.reservedRows > 0 && cache.rows.some((row) => poolsFor(cache, taskClass, row).length > 1);
@@ -85,9 +87,9 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
 }
 
 /**
- * Lists the time slots that open by the gang's start time (`fromMs`), latest first. Taking the latest slots leaves the
- * earlier slots for other requests. For a 12:00 start, an agent that becomes free at 11:55 is a better choice than an
- * agent that becomes free at 10:00.
+ * Lists where the gang's tasks will fit by its start time (`fromMs`), as time slots, latest first. The gang takes the
+ * latest slots, which leaves the earlier ones for other requests. For a 12:00 start, an agent that becomes free at
+ * 11:55 is a better choice than an agent that becomes free at 10:00.
  */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
   const group = groupOf(search.taskClass, last.row);
@@ -114,10 +116,11 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * The earliest time at which the role has enough quota for both this claim and competing claims.
+ * When quota will let the claim's request start: 0 if it does now, Infinity if the time is unknown.
  *
- * Competing claims cannot postpone a start that is already planned. Suppose the start is planned for 12:00, and the
- * quota covers this claim from 11:00 but all claims only from 13:00. The result is then 12:00.
+ * Normally the quota must cover other requests' claims too (`claimsOnQuota`). But those claims cannot postpone a start
+ * that is already planned (`fromMs`). If the start is planned for 12:00, and the quota covers this claim from 11:00 but
+ * all claims only from 13:00, the result is 12:00.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -138,8 +141,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const { taskClass, nowMs, count } = search;
   const leastMs = quotaStartOf(cache, claim, taskClass, nowMs);
 
-  // The role may be out of quota but have reserved resources, which tasks can use without further quota. The scheduler
-  // cannot predict when the tasks will fit into those reservations, so the start time stays unknown.
+  // With no quota in sight (`leastMs` is Infinity), the tasks may still start on reserved resources, which need no
+  // spare quota. The scheduler cannot predict when they will fit there, so the claim gets agents but no start time.
   const isUncertain = leastMs === Infinity && hasReservations(cache, taskClass);
   const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(cache, search);
   const last = soonest.at(-1);
@@ -155,8 +158,9 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(cache, claim, sized, nowMs);
   const lacksQuota = quotaMs > 0;
 
-  // The tasks can start once both the agents and the quota are available. Both times are 0 if the request already fits.
-  // In that case use the current time (or the planned start, if earlier), so that the request starts in this pass.
+  // The tasks can start once both the agents and the quota are available. A result of 0 means that both are available
+  // already. Replace 0 with the current time (or the planned start, if earlier), so that the request starts in this
+  // pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
     const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
@@ -290,9 +294,9 @@ function moveUp(state: AllocatorState, cache: SchedulerCache, claim: Claim): voi
 }
 
 /**
- * Reconsiders the agents of each claim. If a claim's agents no longer suffice, new agents are chosen at once. Other
- * claims are checked for an earlier start at least once per allocation interval. If those checks would exceed the work
- * limit, the least recently revised claims go first.
+ * Reconsiders the agents of each claim. A claim whose agents no longer suffice gets new agents at once. The other
+ * claims search for agents with an earlier start, normally at least once per allocation interval. The number of these
+ * searches is limited (`spareSearches`), so the least recently revised claims go first.
  */
 export function reviseClaims(state: AllocatorState, cache: SchedulerCache): void {
   const periodMs = state.settings.allocationIntervalMs * Math.min(1, cache.claims.size / spareSearches(cache));

@@ -35,8 +35,8 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
 }
 
 /**
- * The sort key for claims, which puts the longest wait first. The key is normally the time when the request began to
- * wait. If some of the request's tasks have already started, the key is the claim's creation time.
+ * The time from which a claim counts as waiting; claims are sorted by it, earliest first. It is the time at which the
+ * request began to wait. But a request that has already started some tasks counts only from the creation of the claim.
  */
 function waitsSinceMs({ owner, sinceMs }: Claim): number {
   return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
@@ -105,9 +105,9 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
  * returned agent, to recompute the claimed amounts.
  */
 function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
-  // Reuse the claim's per-agent records (`parts`) where the number of tasks is unchanged, because recomputing them is
-  // costly on an agent with many services. The exception is a claim for a waiting request (`start`): its records also
-  // depend on its start time, which may have changed.
+  // A part is the claim's record for one agent. Reuse each part whose number of tasks is unchanged, because a new part
+  // forces `updateKept`, which is costly on an agent with many services. Never reuse the parts of a `start` claim: the
+  // amounts that they keep free also depend on the claim's start time, which may have changed.
   const before = claim.parts;
   const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
   const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
@@ -129,9 +129,12 @@ function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly 
 }
 
 /**
- * Keeps other jobs from taking the resources released by a request's finished tasks. One claim covers instances that
- * will restart (`keptOn`), and a second claim covers the request's next tasks (`endedOn`). Skips agents that are gone
- * or unsuitable. `updateCache` computes the claimed amounts later.
+ * Claims the resources of a request's ended tasks, so that other jobs cannot take them. The request gets two claims:
+ *
+ * - `place`, on the agents in `keptOn`, for instances that will restart.
+ * - `successor`, on the agents in `endedOn`, for the tasks that will replace finished ones.
+ *
+ * Skips agents that are gone or unsuitable. `updateCache` computes the claimed amounts later.
  */
 export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
@@ -152,9 +155,11 @@ export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: E
 }
 
 /**
- * Ranks the claims that compete for an agent's free resources; the lowest value is served first. A job that will reuse
- * the resources of its finished tasks (0) comes before a request that waits to start (1). But that job comes last (2)
- * if the waiting request has a higher priority tier in the same role.
+ * The order in which the claims on one agent get its free resources:
+ *
+ * - 0 (first): claims on the resources of ended tasks (`place` and `successor`).
+ * - 1: the claim of a waiting request (`start`).
+ * - 2 (last): those `place` and `successor` claims that have a lower tier than the waiting request, in the same role.
  */
 function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
   if (claim.kind === 'start') return 1;

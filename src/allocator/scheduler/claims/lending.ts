@@ -3,8 +3,8 @@
  * resources could otherwise sit idle for weeks. Lending stops once all the tasks in the claim's way have time limits,
  * so borrowers delay the claim by at most `LONGEST_LOAN_MS`.
  *
- * If the claim's owner may preempt tasks, it could start as soon as their notice period ends. To avoid delaying that
- * start, the claim lends only to jobs that its owner could also preempt. The master identifies those jobs
+ * A request that may preempt need not wait that long: it can start once its victims' notice period ends. So its claim
+ * lends only to jobs that the request could preempt too. The master identifies those jobs
  * (../../preemption/borrowers.ts).
  */
 import type { Quantities } from '../../../resources/quantities.js';

@@ -127,9 +127,9 @@ function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim
 }
 
 function keepOn(cache: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
-  // A new leader computes the deadlines of running tasks from the start times that agents report. These are slightly
-  // later than the launch times that the old leader used. If a deadline now falls just after the promised start, delay
-  // the claim's start to that deadline.
+  // The promised start may rely on running tasks reaching their time limits. The old leader counted each limit from the
+  // task's launch, but the new leader counts from the slightly later start that the agent reports. So a task may now
+  // end just after the promised start. If so, move the claim's start to that task's end.
   const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
   if (fromMs === claim.fromMs && hasParts(claim, placements)) return;

@@ -22,8 +22,8 @@ export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapsho
 }
 
 /**
- * Restores saved claims, except those whose request no longer waits. If an agent of a claim is gone or has another
- * claim, the claim must choose its agents again.
+ * Restores saved claims, except those whose request no longer waits. A restored claim must choose its agents again if
+ * one of them is gone, or is already claimed for another waiting request.
  */
 export function restoreClaims(
   { agents }: AllocatorState,

@@ -12,15 +12,18 @@ import { outranks } from '../order.js';
 /** If a task runs this long past its expected end, that end counts as unknown. */
 export const LATE_MS = 60_000;
 
-/** A time slot: the time (`startMs`) at which a number of additional tasks (`tasks`) will fit on an agent. */
+/**
+ * A time slot says that from `startMs` on, `tasks` more tasks fit on an agent. An agent that fits 1 task now and 3 in
+ * total at 12:00 has two slots: 1 task now, and 2 tasks at 12:00.
+ */
 export interface TimeSlot {
   readonly row: Row;
   readonly tasks: number;
   /** When the tasks fit: 0 if they fit now, and Infinity if they must wait for tasks without a known end time. */
   readonly startMs: number;
   /**
-   * The fraction of the needed resources that is still missing after all tasks with a known end time have finished.
-   * Among slots with an unknown `startMs`, the slot with the smallest fraction is preferred.
+   * Ranks slots with an unknown `startMs`; the smallest value is best. It is the fraction of the needed resources that
+   * is still missing after all tasks with a known end have finished: 0.25 if 8 cpus are needed and 6 will be free.
    */
   readonly missing: number;
   /** Whether `startMs` relies on an estimated end. */
@@ -83,9 +86,9 @@ function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): numb
 /**
  * How many tasks fit into `free`, the amounts that the agent will have free at some future time.
  *
- * If the tasks need one of the agent's several GPU models, only the GPUs that are free now count, because the scheduler
- * cannot predict which model will be released. Requests for whole agents are exempt, since they wait for all GPUs
- * anyway.
+ * If the tasks can use only some of the agent's GPU models, the result is capped by the matching GPUs that are free
+ * now, because the scheduler cannot predict which model a task will release. A request for whole agents has no such
+ * cap, since it waits for all GPUs anyway.
  */
 function tasksIn(cache: SchedulerCache, taskClass: TaskClass, row: Row, free: readonly number[]): number {
   const isOfModel = usesSomeGpus(taskClass, row) && taskClass.layout?.isWhole.includes(true) !== true;
@@ -214,8 +217,9 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
 
   const groups = new Map<string, Selection>();
   for (const row of search.rows) {
-    // A gang may require agents with the same value of an attribute, such as the same rack. Agents without that
-    // attribute fall into the group '', which is harmless because `visitSlots` skips them.
+    // A gang may have to stay within one group of agents with the same attribute value, such as one rack. So select
+    // slots for each group separately. Agents without the attribute form the group '', in which `visitSlots` finds no
+    // slots.
     const group = groupOf(taskClass, row);
     let selection = groups.get(group);
     if (selection === undefined) groups.set(group, (selection = new Selection(count)));

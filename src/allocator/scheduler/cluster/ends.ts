@@ -46,10 +46,10 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 }
 
 /**
- * Call this after a client has released resources on an agent. It removes recorded end times until they cover no more
- * resources than the client still holds there.
+ * Forgets the ends of resources that a client has released on an agent; call it after each release. If the client's
+ * ends there add up to 8 cpus, but it now holds only 6, ends for 2 cpus are removed.
  *
- * The scheduler does not know which task has finished. It removes estimates first and then the earliest times, so that
+ * The scheduler does not know which task has finished. It removes estimates first and then the earliest ends, so that
  * it never expects resources too early.
  */
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {

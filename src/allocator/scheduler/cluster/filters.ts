@@ -73,24 +73,27 @@ export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, st
 }
 
 /**
- * The group that the agent belongs to. A gang's `near` names an agent attribute, such as `rack`, and agents with the
- * same value of that attribute form a group. All tasks of the gang must run in one group.
+ * The agent's value of the attribute that a gang names in `near`: for `near: 'rack'`, the agent's rack. Agents with the
+ * same value form a group, and the whole gang must run in one group. Returns '' without `near` or without the
+ * attribute.
  */
 export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
 /**
- * Whether a task is eligible to borrow the claim's idle resources. If the claim's owner may preempt, it must be able to
- * take the resources back, so it lends only to tasks that it could preempt.
+ * Whether the claim accepts tasks of this shape as borrowers, whatever their duration. A request that may preempt lends
+ * its claimed resources only to tasks that it could preempt, so that it can take the resources back.
  */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
   return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
 }
 
 /**
- * Whether a task may run on resources that are kept free for another request. It must end before that request starts
- * (backfill). If that start time is unknown, the claim must be open to borrowers, and the task must be short.
+ * Whether a task may run on resources that are claimed for another request. The task must pass `admits`, and be short:
+ *
+ * - If the claim has a start time, the task must end by then (backfill).
+ * - Otherwise the claim must be lending, and the task may last at most `LONGEST_LOAN_MS`.
  */
 export function mayBorrow(claim: Claim, shape: Shape, nowMs: number, durationMs: number): boolean {
   const { fromMs, isLending } = claim;
@@ -243,8 +246,8 @@ export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolea
 }
 
 /**
- * Whether the agent is short of a special resource that the tasks need. Any resource other than cpus and memory is
- * special, such as GPUs. If another task is given as `except`, the check skips the resources used by that task.
+ * Whether the agent has too little free of a special resource that the tasks need. Any resource other than cpus and
+ * memory is special, such as GPUs. Resources that the shape `except` also needs are not checked.
  */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
@@ -254,9 +257,9 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Compare with the requested amount, even if the job takes whole agents. Suppose the job requests 1 GPU, and 3 of
-    // the agent's 4 GPUs are free. If all 4 counted as needed, the job would seem to be waiting for a GPU. Its claim
-    // would then leave out the cpus, and other jobs could keep taking them.
+    // Compare with the requested amount, even if the job takes whole agents. Take such a job that requests 1 GPU, on an
+    // agent with 3 of 4 GPUs free. It must not count as lacking GPUs: a claim that lacks GPUs may keep only special
+    // resources free (`keptBy` in claims/claims.ts), so other jobs could take the agent's cpus again and again.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }

@@ -27,9 +27,9 @@ export function packFirst({ layout, gangSize }: Shape, candidates: readonly Plac
 }
 
 /**
- * Places a gang on as few agents as its layout allows. The first attempt uses only agents large enough for an even
- * split: with 8 tasks and a minimum of 2 agents, each agent must fit 4 tasks. The fallback takes the largest agents
- * first, and finds a placement if any exists. REQUIRES: at least one task fits on each agent in `candidates`.
+ * Places a gang on as few agents as its layout allows; null if no placement exists. It first tries only the agents that
+ * are large enough for an even split: with 8 tasks and a minimum of 2 agents, those that fit 4 tasks. If that fails, it
+ * tries all agents, largest first. REQUIRES: at least one task fits on each agent in `candidates`.
  */
 export function pack(shape: Shape, candidates: readonly Placement[]): Placement[] | null {
   const part = Math.ceil(shape.gangSize / (shape.layout?.agents?.min ?? 1));

@@ -48,8 +48,8 @@ function mayUse({ role, framework }: Client, pool: string): boolean {
 const FIRST_POOL: readonly number[] = [0];
 
 /**
- * Which parts (pools) of an agent's resources the tasks may use: first the reservations open to their role, then the
- * unreserved resources. Each pool is given as the index at which its amounts begin in arrays such as `Row.free`.
+ * The pools of an agent that the tasks may use: first the reservations open to their role, then the unreserved pool.
+ * Returns each pool's offset in a pool vector such as `Row.free`. With 4 resource kinds, pool 2 has the offset 8.
  */
 export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }: Row): readonly number[] {
   if (pools.length === 1) return FIRST_POOL;

@@ -1,6 +1,6 @@
 /**
- * Chooses the port numbers for an offer. Most tasks accept any port, but some need a fixed number, such as 8080. Other
- * jobs get such a number only as a last resort, since a service cannot restart while another task listens on its port.
+ * Chooses the port numbers for an offer. Most tasks accept any port, but some need a fixed number. If a service needs
+ * port 8080, other jobs get 8080 only as a last resort: the service could not restart while they listen on that port.
  */
 import { ranges } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';

@@ -99,10 +99,13 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
 }
 
 /**
- * Lists the other requests' claims for which `entry` must leave quota unused if it starts at `startMs`.
+ * Lists the claims of other requests for which the request `entry` must leave quota unused:
  *
- * The list includes claims with a known start time. If `entry` has no known start time, the list also includes older
- * claims that are waiting for quota. A claim is left out if `entry` outranks its owner or may borrow its resources.
+ * - Claims with a known start time.
+ * - Older claims that are waiting for quota, unless `entry` itself has a claim with a known start time.
+ *
+ * Two exceptions are not listed: claims of a lower tier in the same role, and claims from which `entry` may borrow for
+ * a task that starts at `startMs` and lasts `durationMs`.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -171,9 +174,11 @@ export function competesForQuota(cache: SchedulerCache, first: TaskClass, second
 }
 
 /**
- * Predicts when finishing tasks will have freed enough of the role's quota for a new task or gang (`shape`), on top of
- * the quota needed by `claims`. Returns 0 if the quota suffices now. Returns Infinity if the time is unknown, for
- * example because the resources are held back for the guarantees of other roles.
+ * Predicts when the role will have enough quota for both `claims` and a new task or gang (`shape`), as its running
+ * tasks reach their time limits. Ends before `firstMs` are ignored as overdue.
+ *
+ * Returns 0 if the quota suffices now. Returns Infinity if the time is unknown, for example because the resources are
+ * held back for the guarantees of other roles.
  */
 export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
   if (cache.quotas.size === 0 || !isShortOf(cache, quotaLeftOf(cache, shape, claims), shape)) return 0;

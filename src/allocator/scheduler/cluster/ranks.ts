@@ -1,7 +1,7 @@
 /**
  * The order in which agents are tried. A job takes the first agent on which it fits, so large agents and agents with
- * GPUs come last, to stay free for the jobs that need them. The sort key is an agent's **scarcity**: the agent's
- * fraction of each cluster resource, weighted and summed.
+ * GPUs come last, to stay free for the jobs that need them. An agent's size is measured as its **scarcity**: the
+ * weighted sum of its fractions of the cluster's resources. With 1 % of the cpus and 2 % of the memory, that is 0.03.
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';

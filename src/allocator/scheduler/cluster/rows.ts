@@ -47,9 +47,9 @@ export function removeRow(cache: SchedulerCache, row: Row): void {
 /**
  * Which part of an agent's state has changed:
  *
- * - `amounts`: at most its free resources and the end times of its tasks.
- * - `services`: the resources used by its services.
  * - `agent`: its own properties, such as its total resources or maintenance window.
+ * - `services`: not its properties, but the resources used by its services.
+ * - `amounts`: neither of those. Its free resources and the end times of its tasks may still have changed.
  */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
@@ -64,7 +64,8 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   addToSums(cache, row, 1);
 
   // Retry waiting requests on this agent if resources became free, or if the agent or its services changed. Even a new
-  // service can make a request fit, because a request for a whole agent does not need the resources used by services.
+  // service can make a request fit: a request for a whole agent needs everything except what services use, so it now
+  // needs less.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;

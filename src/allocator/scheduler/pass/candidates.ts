@@ -3,9 +3,9 @@ import { sumOfPools } from '../cluster/pools.js';
 import type { TaskClass, Row } from '../model.js';
 
 /**
- * A list of candidate agents, in the order in which they are tried. The list is filtered lazily, because the first
- * agent usually fits if the cluster has free capacity. On a full cluster, most requests are rejected without a search,
- * because they need more than any agent has free (`most`).
+ * The agents of `source` that pass the filter `isSelected`, in the order in which they are tried. The filter runs
+ * lazily, because the first agent usually fits if the cluster has free capacity. On a full cluster, `mayFit` rejects
+ * most requests without a search, because they need more than any one agent has free.
  */
 export class Candidates {
   /** The agents that have passed the filter so far. */
@@ -23,7 +23,8 @@ export class Candidates {
     private readonly source: readonly Row[],
     private readonly isSelected: (row: Row) => boolean,
     /**
-     * Set if `source` is the lazily filled list of another `Candidates` object. This parent extends `source` on demand.
+     * The broader candidate list that this list narrows down; null if `source` is already complete. With a parent,
+     * `source` is `parent.known`, and `extend` asks the parent for another agent whenever `source` runs out.
      */
     private readonly parent: Candidates | null = null,
   ) {}

@@ -1,10 +1,11 @@
 /**
  * Shares resources fairly between the scheduler's requests and their competitors: the frameworks that get offers from
  * the allocation cycle. The scheduler runs before the cycle, and could take everything. So a request waits until after
- * the cycle if starting it would leave competitors too little to reach the same share.
+ * the cycle if starting it would leave competitors too little to reach the share of the request's role or client.
  *
- * An idle competitor never catches up, so the request could wait for ever while other frameworks take the resources.
- * `haveOvertaken` detects this, and the request may then get a claim.
+ * A competitor that launches nothing keeps its small share, and stays ahead of the request for ever. Meanwhile,
+ * frameworks that rank behind the request could take all resources. `haveOvertaken` detects their launches, which
+ * allows the request to get a claim.
  */
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isPlanned } from '../../demand/demand.js';
@@ -56,8 +57,9 @@ export class Competitors {
   }
 
   /**
-   * Whether competing frameworks must be served before this request. They go first if its tasks would leave them too
-   * few free resources to reach an equal share. `amounts` lists the tasks' resources, in the order of `Shape.kinds`.
+   * Whether competing frameworks must be served before this request. They must if starting its tasks would leave too
+   * few free resources for them to catch up with the share of the request's role or client. `amounts` lists the tasks'
+   * resources, in the order of `Shape.kinds`.
    */
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
@@ -79,8 +81,8 @@ export class Competitors {
   }
 
   /**
-   * Whether a framework has jumped the queue since the last complete pass: it comes after the task class's first
-   * request in fair-share order, but has launched a task on an agent that the request could use.
+   * Whether a framework has overtaken the task class's first request since the last complete pass. Such a framework
+   * ranks behind the request in fair-share order, yet has launched a task on an agent that the request could use.
    */
   haveOvertaken(taskClass: TaskClass): boolean {
     const { state, cache } = this;
@@ -96,8 +98,9 @@ export class Competitors {
   }
 
   /**
-   * Whether some framework that waits for offers should be served before this request, because of its share or
-   * priority. `share` is the dominant share that the request would gain by starting, and may be 0.
+   * Whether some framework that waits for offers should be served before this request, because its share lags behind or
+   * its priority is higher. `share` is the dominant share of the tasks that the request would start; pass 0 to compare
+   * the current shares.
    */
   areBehind(entry: Entry, share: number): boolean {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
@@ -114,11 +117,11 @@ export class Competitors {
   }
 
   /**
-   * Whether the competing frameworks would have a large deficit, as judged by `isLarge`, if the request gained `share`.
+   * Computes the competitors' deficit, and returns whether it satisfies `isLarge`. The deficit is the fraction of the
+   * cluster that they would need to catch up, once the request has started tasks with the dominant share `share`.
    *
-   * The deficit is the fraction of the cluster that they would need in order to catch up. If the request's role grows
-   * to 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits are summed over all levels
-   * of the sorter tree. The optional filter `counts` selects the competitors to include.
+   * If the request's role grows to 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits
+   * are summed over all levels of the sorter tree. The optional filter `counts` selects the competitors to include.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
@@ -144,8 +147,8 @@ export class Competitors {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // The bound below assumes that only shares decide the order, and that no share is negative. Priorities break the
-    // first assumption. Hierarchical DRF can break the second, once unanswered offers are subtracted from a share.
+    // The bound below does not hold in two cases. With priorities, a competitor may come first whatever its share. With
+    // hierarchical DRF, a competitor's share may be negative once its unanswered offers are subtracted.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;
@@ -250,11 +253,12 @@ function isAtLimit(state: AllocatorState, client: Client): boolean {
 }
 
 /**
- * How much of the cluster a competing role or framework (`sibling`) must gain to catch up with `own`, as a fraction.
- * The share of `own` is about to rise by `growth`.
+ * The fraction of the cluster that a competing role or client (`sibling`) needs to catch up with the request's role or
+ * client (`own`), once the share of `own` has risen by `growth`. It is 0 if `sibling` has the larger share now.
  *
- * If a job competes with a framework in the same role, priority decides first: the result is 1 if the framework's
- * priority is higher, and 0 if it is lower.
+ * If a job competes with a framework in the same role, priority decides first. The result is 1 (the whole cluster) if
+ * the framework has a higher priority than the job. It is otherwise 0 if the job has the higher priority or is a
+ * service.
  */
 function deficitOf(sibling: Party, own: Party, { client, record }: Entry, growth: number): number {
   const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * sibling.weight);

@@ -33,7 +33,10 @@ interface QueueNode {
   key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
-  /** The smallest share among the children whose subtree has a request that did not fit in this scan. */
+  /**
+   * The smallest share of any child that was passed over in this scan, meaning that one of its requests did not fit.
+   * Infinity if no child was passed over.
+   */
   leastPassed: number;
   /**
    * Whether this tier's heap of users is out of order. A user has the same share in all tiers, so starting a task in
@@ -102,8 +105,8 @@ export class FairQueue<T extends Waiting = Entry> {
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // A custom role sorter needs the resource names (`cache.names`). The preemption code always orders roles by
-        // dominant share, so it omits the names to disable the custom sorter.
+        // Use the custom role sorter, if there is one, only if the caller has passed the resource names that it needs.
+        // Preemption omits the names on purpose, because it always orders roles by dominant share.
         if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);
@@ -182,8 +185,8 @@ export class FairQueue<T extends Waiting = Entry> {
   }
 
   /**
-   * Records that the current request does not fit. Returns whether someone more entitled is waiting too: a user or role
-   * with a smaller share, whose request did not fit either.
+   * Records that the current request does not fit. Returns true if the same has already happened, in this scan, to a
+   * user or role with a smaller share than the current request's user or role.
    */
   pass(): boolean {
     let isBehind = false;

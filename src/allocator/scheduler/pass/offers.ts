@@ -17,8 +17,8 @@ import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
 
 /**
- * Making an offer costs the master about as much work as starting this many tasks. A pass sums such costs, and stops
- * when they reach `offersPerRun`.
+ * The master's work for making one offer, where starting one task counts as 1. A pass adds up its work in this unit
+ * (`Starts.work`), and stops when the sum reaches the setting `offersPerRun`.
  */
 const TASKS_PER_OFFER = 4;
 /** Starting a job costs the master about as much work as starting this many tasks. */
@@ -193,9 +193,9 @@ export class Starts {
       ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
-    // Some jobs require a fixed port, such as 8080. Keep those ports out of offers to other jobs, on every agent.
-    // Offers to ordinary frameworks are exempt: a framework cannot request a port by number, so it might need any of
-    // these ports.
+    // If any job requires a fixed port, such as 8080, keep that port out of the offers to other jobs, on every agent.
+    // Offers for a framework's stated demand still include the port: a framework cannot request a port by number, so it
+    // might need exactly this one.
     const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
     const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
     const any = here.reduce((sum, need) => sum + need.any, 0);

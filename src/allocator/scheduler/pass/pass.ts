@@ -42,8 +42,8 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
     return NOTHING;
   }
 
-  // Nothing has changed, so skip the scan. Still mark the claimed resources as unavailable for ordinary offers, because
-  // an allocator that was just restored from a snapshot has not done so yet.
+  // Nothing has changed, so skip the scan. Still hide the claimed resources from the engine, because an allocator that
+  // was just restored from a snapshot has not hidden them yet.
   if (!isDue) {
     withhold(state, cache);
     return { offers: [], end: 'complete', unfit: [...cache.classes.values()] };

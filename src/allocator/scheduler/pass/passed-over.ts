@@ -10,8 +10,8 @@ import type { Competitors } from './competitors.js';
 import type { AgentSearch } from './search.js';
 
 /**
- * How long other work may overtake a request that does not fit. After this time, the request may claim resources. No
- * delay applies if the other work is in a lower priority tier of the same role.
+ * How long a request that does not fit lets other work overtake it, before it may claim resources to stop that. Against
+ * work of a lower tier in the same role, the request may claim at once.
  */
 const OVERTAKE_MS = 10_000;
 
@@ -52,9 +52,9 @@ export class PassedOver {
   }
 
   /**
-   * Prevents starvation when a request is about to overtake earlier requests that did not fit. If the new tasks would
-   * delay an earlier request, that request may claim resources first. If the overtaking request already has a claim, it
-   * yields only to higher priority tiers. Returns whether any claim was made.
+   * Prevents starvation before `taskClass` starts tasks on `placements`. Earlier requests that did not fit get a claim
+   * first, if these tasks would delay them and they may no longer be overtaken (`isProtected`). If the starting request
+   * has a claim itself, only requests of a higher tier in its role get one. Returns whether any claim was made.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -74,8 +74,9 @@ export class PassedOver {
    * Claims resources for the requests that did not fit, before the free resources are offered to frameworks. Otherwise
    * frameworks would take each resource as it is freed, and a large request would never fit.
    *
-   * A request normally gets no claim while a framework is ahead of it in fair-share order. But if a framework further
-   * back has launched a task, the frameworks ahead evidently do not want the resources, so the claim is allowed.
+   * A request normally gets no claim while a framework is ahead of it in fair-share order. There is one exception.
+   * Suppose the order is framework A, the request, framework B. If B has launched a task on an agent that the request
+   * could use, A evidently does not want those resources, so the request may claim them.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -114,8 +115,9 @@ export class PassedOver {
   }
 
   /**
-   * Whether the class's first request is protected from being overtaken by `later`. A request is protected if it has a
-   * higher priority tier or has waited long enough. A null `later` stands for the frameworks that get ordinary offers.
+   * Whether the class's first request may claim resources to keep the request `later` from overtaking it. It may if it
+   * has waited long enough, or has a higher tier than `later` in the same role. A null `later` stands for the
+   * frameworks that get offers from the allocation cycle.
    */
   private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;
