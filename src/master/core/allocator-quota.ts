@@ -15,7 +15,10 @@ export function recoverQuotas(
   allocator.recover(agentCount, new Map([...entries.values()].map((entry) => [entry.role, allocatorQuota(entry)])));
 }
 
-/** A quota in the allocator's format. A limit of zero is kept. Throws MeteError for invalid names and amounts. */
+/**
+ * Converts a quota to the allocator's format. A limit of zero stays in the result, since a missing limit would mean
+ * "unlimited". Throws MeteError for invalid names and amounts.
+ */
 export function allocatorQuota({ guarantees = {}, limits = {} }: QuotaEntry): Quota {
   return { guarantees: quantitiesFromRecord(guarantees, 'guarantees'), limits: limitsFromRecord(limits) };
 }

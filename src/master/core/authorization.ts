@@ -33,8 +33,9 @@ interface AclTexts {
 const texts = new WeakMap<Acls, AclTexts>();
 
 /**
- * Serializes the ACLs for agents, replacing each team by its members. The result has up to two versions: `fullAcls` is
- * complete, and `acls` omits the newer ACL types, which agents before 0.2.0 would reject.
+ * Serializes the ACLs for agents, replacing each team (a named group of principals) by its members.
+ * - `acls` omits the newer ACL types, which agents before 0.2.0 would reject.
+ * - `fullAcls` has all types. It is present only if there are `read_jobs` or `share_roles` rules.
  */
 function textsOf(written: Acls): AclTexts {
   const acls = asLists(written);
@@ -69,15 +70,15 @@ export interface Permission {
   /** The resource shown in error texts. */
   readonly resource?: Resource;
   /**
-   * For an action on a volume, reservation or framework: the roles to which it belongs. Members of a team with these
-   * roles may perform the action, even if they are not the owner.
+   * The roles of the volume, reservation or framework that is acted on. A principal whose teams manage all these roles
+   * may perform the action without being the owner (`isPermittedByTeam`).
    */
   readonly roles?: readonly string[];
 }
 
 /**
- * Whether team membership permits the action. Any member may manage objects in the team's roles, unless a rule denies
- * it.
+ * Whether the principal may perform the action as a member of a team (a named group of principals in the ACLs). Members
+ * may manage all objects in their team's roles, unless an ACL rule explicitly denies the action.
  */
 export function isPermittedByTeam(
   { authorizer }: MasterState,
@@ -98,10 +99,10 @@ const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthoriz
 
 /**
  * Whether tasks should run as the principal's dedicated Unix user (`mete-task` in ACLs) instead of the submitter's
- * login name. They should if the ACL `run_tasks` forbids the login name, but permits the dedicated user.
+ * login name. True if the ACL `run_tasks` permits the dedicated user, but forbids both the login name and root.
  *
- * To make the switch, the caller sets the framework's user to root, which means "use the agent's default user". If the
- * ACL permitted root, the tasks could then run as root by accident, so this function returns false in that case.
+ * Root must be forbidden because of how the caller switches users: it sets the framework's user to "root", which stands
+ * for "the agent's default user". If root were permitted, the tasks might really run as root.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;
@@ -116,9 +117,11 @@ export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: Frame
 }
 
 /**
- * Chooses the Unix user for a task that does not specify a user. This applies only if the framework's user is root or
- * empty. Tries the agent's default users in order, and returns the first that the ACLs permit, or else undefined. For a
- * container image, root is tried first, since the image sets its own user.
+ * Chooses the Unix user for a task that names none: the first of the agent's default users that the ACLs permit. If the
+ * task has a container image, root is tried before them, since the image sets its own user.
+ *
+ * Returns undefined if no user is permitted, if the agent has no default users, or if the framework has chosen a user
+ * (any but root or the empty string).
  */
 export function defaultUserOf(
   { authorizer }: MasterState,
@@ -179,8 +182,9 @@ export function launchRefusal(state: MasterState, framework: Framework, agent: A
 }
 
 /**
- * Why a framework is not authorized to launch a task group. The text is that of Mesos: it names the last unauthorized
- * task, and lacks a space after "to". An executor with its own command is authorized like a task.
+ * Why a framework is not authorized to launch a task group; null if it is. If the executor has its own command, its
+ * user must be permitted too. The error text copies Mesos exactly: it names only the last unauthorized task, and the
+ * missing space after "to" is deliberate.
  */
 export function groupRefusal(
   state: MasterState,
@@ -356,8 +360,9 @@ function reservationUpdatePermissions(resources: readonly Resource[], source: re
 }
 
 /**
- * The permissions needed to unreserve resources. Each permission names the principal that made the reservation, because
- * ACLs match on that principal. Reservations made without a principal share one general permission.
+ * The permissions needed to unreserve resources. The `object` of each is the principal that made the reservation, since
+ * ACLs say whose reservations one may remove. All reservations made without a principal are covered by a single
+ * permission without an `object`.
  */
 function unreservePermissions(
   resources: readonly Resource[],

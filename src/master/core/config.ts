@@ -35,9 +35,9 @@ export interface MasterConfig {
    */
   readonly optimisticOffers?: boolean;
   /**
-   * Limits unsolicited offers to this many per second, summed over all frameworks. The default grows with the number of
-   * frameworks (flow/budget.ts). There is no limit if this is 0, or if frameworks are to be offered all agents at once
-   * (`allocator.firstOffers` is unlimited).
+   * The budget: the maximum number of unsolicited offers per second, for all frameworks together. 0 means no limit. The
+   * default grows with the number of clients (flow/budget.ts). Ignored if `allocator.firstOffers` is unlimited, which
+   * turns pacing off.
    */
   readonly offerBudget?: number;
   /** The settings of preemption. If they are absent, no task is preempted. */
@@ -53,8 +53,8 @@ export interface MasterConfig {
    */
   readonly outageListingTimeoutMs?: number | 'unlimited';
   /**
-   * Maximum share (0 to 1) of the agents in the registry that may be missing after a failover. If more are missing at
-   * the timeout, the master exits instead of marking them unreachable.
+   * The largest fraction (0 to 1) of the registry's agents that may fail to reregister after a failover. If more are
+   * missing when the reregistration timeout expires, the master exits instead of marking them unreachable.
    */
   readonly recoveryAgentRemovalLimit?: number;
   /** The rate limit for marking agents unreachable. By default there is no limit. */

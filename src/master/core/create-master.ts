@@ -19,8 +19,8 @@ import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
 /**
- * The options for the allocator. The allocator can ramp up a framework's offers, starting with a few agents
- * (`firstOffers`). `adaptiveOffers` disables this ramp-up, because the master then rate-limits offers itself.
+ * The options for the allocator. With `adaptiveOffers` the master paces offers itself, so this turns off the
+ * allocator's own pacing (`firstOffers`), which would start each framework with a few agents and then ramp up.
  */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;

@@ -7,8 +7,8 @@
 import type { LinkId } from '../../base/core.js';
 
 /**
- * The state for telling frameworks that others are waiting, so that they return their leases early. A lease is a worker
- * task that runs a program's calls one after another. See frameworks/contention.ts.
+ * The state for telling a framework that others are waiting for resources, so that it ends its leases early. A lease is
+ * a task that runs a program's calls one after another. See frameworks/contention.ts.
  */
 interface Contention<Framework> {
   /**

@@ -39,7 +39,7 @@ export interface ByPrincipal {
   readonly principal?: string;
 }
 
-/** Calls of operators. Amounts are in units, times in milliseconds. */
+/** The calls that operators make. Amounts are in whole units (not thousandths), and times are in milliseconds. */
 export type OperatorCall =
   | { readonly type: 'TEARDOWN'; readonly frameworkId: FrameworkId }
   /** Kills a task as its framework would; not part of Mesos. */
@@ -113,7 +113,7 @@ export type OperatorCall =
       readonly unavailability: UnavailabilityMessage | null;
     };
 
-/** The calls that clients can make over HTTP; the master makes the others itself. */
+/** The operator calls that can be made over HTTP. The excluded ones are generated inside the master process. */
 export type ExternalCall = Exclude<
   OperatorCall,
   { readonly type: 'UPDATE_ACCESS' | 'UPDATE_FRAMEWORK' | 'UPDATE_UNAVAILABILITY' | 'UPDATE_WHITELIST' | 'WATCH' }
@@ -176,8 +176,8 @@ export type MasterEvent =
       readonly tasks: readonly InvalidTask[];
       readonly operations: readonly InvalidOperation[];
       /**
-       * The offers to rescind: those that the ACCEPT names. Null if the call could not be parsed; then all offers of
-       * the framework are rescinded.
+       * The offers that the invalid ACCEPT names, which the master rescinds. Null if their ids could not be parsed: all
+       * of the framework's offers are rescinded. If the field is absent, none are.
        */
       readonly offerIds?: readonly OfferId[] | null;
     }
@@ -193,7 +193,7 @@ export type MasterEvent =
       readonly at: number;
       readonly store: number;
       readonly ok: boolean;
-      /** The agents that were not pruned, because jobs refer to them. */
+      /** For a PRUNE_AGENTS write: the agents that stay in the registry after all, because jobs refer to them. */
       readonly kept?: readonly AgentId[];
     }
   | { readonly type: 'OperatorCalled'; readonly at: number; readonly request: number; readonly call: OperatorCall };

@@ -17,7 +17,10 @@ export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: L
   return `--bind-agent-ids: agent ${id} belongs to ${JSON.stringify(owner)}, and this client ${found}`;
 }
 
-/** Binds an agent id to the connection's principal. If the binding is new, returns the principal for the registry. */
+/**
+ * Binds an agent id to the connection's principal. Returns the fields to add to the registry write: `{ principal }` if
+ * a new binding was made, and otherwise `{}`.
+ */
 export function bindPrincipal(
   { agentPrincipals }: MasterState,
   { principal, isOlder }: LinkRecord,

@@ -30,8 +30,8 @@ export function volumesOn({ identities }: MasterState, id: AgentId): readonly Ag
 }
 
 /**
- * Whether an agent's identity is written to the registry. Masters before 0.4.0 cannot read identities, so they are
- * stored only where data is at stake: for agents with volumes.
+ * Whether this identity (an agent's identity token and volumes) belongs in the registry. Masters before 0.4.0 cannot
+ * read stored identities. So one is stored only if the agent has volumes, where a mix-up of agents puts data at risk.
  */
 function isStored(identity: AgentIdentity | undefined): boolean {
   return identity?.token !== undefined && identity.volumes.length > 0;
@@ -42,9 +42,9 @@ function tokenOf({ serial, tokens, minutes = 0 }: Lineage): AgentIdentity['token
 }
 
 /**
- * Records an agent's volumes and, if `lineage` is given, its newest identity token. The master does not wait for the
- * registry write. If the write is lost, the registry keeps an older token. That is harmless, because the agent presents
- * its older tokens too.
+ * Records an agent's volumes, and the newest of its identity tokens (`lineage`) if these are given. The master does not
+ * wait for the registry write. A lost write leaves an older token in the registry, which is harmless: the agent
+ * presents its older tokens too, and so is still recognized.
  */
 export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
   const before = state.identities.get(agent.id);
@@ -64,8 +64,9 @@ export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEf
 }
 
 /**
- * Rebuilds the master's record of volumes that appear only in stored jobs. Such volumes are on agents older than 0.4.0,
- * or on agents that an older master has pruned from the registry.
+ * Restores the volumes that stored jobs refer to (`ofJobs`), but that the registry does not list for their agent. That
+ * happens if the agent is older than 0.4.0, or if an older master has pruned it. An unknown agent is added as
+ * unreachable.
  */
 export function recallVolumes(state: MasterState, ofJobs: readonly JobVolume[], effects: MasterEffect[]): void {
   for (const { agentId, volume } of ofJobs) {

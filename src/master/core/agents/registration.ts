@@ -1,8 +1,11 @@
 /**
- * REGISTER_AGENT and UNREGISTER_AGENT. A new agent is written to the registry before it is admitted. Until then, its
- * hostname and port identify the agent. A second registration on the same connection is a retry. A second registration
- * on another connection comes from a new agent process without recovered state, which replaces the previous agent. An
- * agent with volumes gets its former id back.
+ * Handles REGISTER_AGENT and UNREGISTER_AGENT. A new agent is admitted only after it has been written to the registry.
+ * Until then, it is identified by its hostname and port.
+ *
+ * If a known agent sends REGISTER_AGENT again:
+ * - On the same connection, the call is a retry.
+ * - On another connection, it comes from a new agent process that has not recovered the old one's state. The new agent
+ *   replaces the old one. If it has volumes, it gets its former id back.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -100,7 +103,8 @@ function giveIdBack(
   if (stolen !== null) return refuseAgent(link, stolen, effects);
   if (isChanging(state, id) || !checkIdentity(state, id, link, call, effects)) return;
 
-  // First remove the previous registration, so that its tasks are reported lost. The agent then retries.
+  // If the id is still registered, only remove that old registration for now, so that its tasks are reported lost. The
+  // new agent process gets the id when it retries REGISTER_AGENT.
   const agent = state.agents.get(id);
   if (agent !== undefined) return replaceAgent(state, agent, effects);
 

@@ -99,8 +99,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // The id of a job's task encodes the launch time by a master's clock. Prefer that to the agent's clock, because
-  // users' programs compare the launch time with the job's creation time, which also comes from a master.
+  // For a job's task, read the launch time from the task id, where a master has encoded it. Users' programs compare
+  // this time with the job's creation time, so both should come from a master's clock and not from the agent's.
   if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
@@ -111,9 +111,10 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 }
 
 /**
- * Sends a framework the status of a task whose agent has returned. Sends nothing if the task belongs to a job and has
- * ended. The job controller keeps only the first terminal status that it receives, and only the agent's own status says
- * why the task ended.
+ * Sends a framework a master-generated status for a task whose agent has reregistered.
+ *
+ * Sends nothing for an ended task of a job. The job controller keeps only the first terminal status that it receives.
+ * That should be the agent's status, because the master's does not say why the task ended.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
@@ -140,9 +141,11 @@ export function restoreUnreachableTasks(state: MasterState, agent: Agent): void 
 }
 
 /**
- * Lists the tasks that the master has on this agent, but that the agent does not report. The agent is asked to
- * reconcile them, and sends a terminal status for each. Unlike in Mesos, tasks that are known to have ended are left
- * out, since the agent would answer TASK_LOST. The master sends their true terminal state itself.
+ * Lists the tasks that the master has on this agent, but that the agent does not report. The caller sends the list to
+ * the agent, which answers with a terminal status for each task.
+ *
+ * A missing task that is known to have ended is not listed (unlike in Mesos), since the agent would answer TASK_LOST.
+ * Instead, this function removes the task and sends its true terminal state to the framework.
  */
 export function missingTasks(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): Reconciliations {
   const reported = new Map<FrameworkId, Set<TaskId>>();
@@ -174,9 +177,9 @@ function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[])
 }
 
 /**
- * Returns a predicate for tasks whose TASK_STARTING and TASK_RUNNING updates are never retried, because their framework
- * has opted out of acknowledging them. The framework may have changed that option while the agent was disconnected, so
- * both the master's and the agent's FrameworkInfo are checked.
+ * Returns a predicate: does the agent send this task's TASK_STARTING and TASK_RUNNING only once, without retries? It
+ * does if the framework has opted out of acknowledging these updates. The option may have changed while the agent was
+ * disconnected, so it counts if it is set in either the master's or the agent's copy of the FrameworkInfo.
  */
 export function startSentOnce(call: Call): (task: Task) => boolean {
   const ids = new Set(call.frameworks?.filter(hasUnacknowledgedStarts).map(({ id }) => id));
@@ -217,10 +220,11 @@ export function dropMissingExecutors(state: MasterState, agent: Agent, call: Cal
 }
 
 /**
- * Adds reported tasks and executors that the master had removed. (When an agent disconnects, the master removes the
- * tasks of frameworks without checkpointing.) Unlike in Mesos, the resources of running tasks count as allocated again,
- * and their frameworks are notified. Terminated tasks are added too: the agent has yet to deliver their final status,
- * so a reconciliation must not report them as gone.
+ * Adds back the tasks and executors that the agent reports, but that the master has removed. The master removes them
+ * when the agent disconnects, if their framework has not enabled checkpointing.
+ * - A running task's resources count as allocated again, and its framework is notified (unlike in Mesos).
+ * - An ended task is added too, unless its terminal status has been acknowledged. The agent has yet to deliver that
+ *   status, and until then a framework that asks about the task must not be told that it is gone.
  */
 export function adoptUnknownTasks(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): void {
   const executors = (call.executors ?? []).flatMap(

@@ -96,7 +96,8 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   const agent = state.agents.get(id);
   if (isStale(state, agent ?? null, link, effects)) return;
 
-  // An older agent has no identity tokens, so the master cannot tell a renamed machine from a different machine.
+  // Reject a changed hostname if the agent is too old to send identity tokens (`lineage`). Without them, the master
+  // cannot tell a renamed machine from a different machine.
   if (call.lineage === undefined && agent !== undefined && agent.info.hostname !== agentInfo.hostname) {
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
@@ -121,7 +122,10 @@ export function readmit(state: MasterState, link: LinkRecord, call: Call, effect
   else storeInRegistry(state, { type, agentInfo, ...owner }, continuation, effects);
 }
 
-/** Whether the registry has the same description of the agent; older versions may have stored fewer fields. */
+/**
+ * Whether the agent's new description equals the one that the master knows. If `known` was read from the registry, it
+ * may lack newer fields, so it is also compared with the stored form of `agentInfo`.
+ */
 function isUnchanged(known: AgentInfo, agentInfo: AgentInfo): boolean {
   return equalMessages(known, agentInfo) || equalMessages(known, storedAgentInfo(agentInfo));
 }
@@ -194,8 +198,8 @@ function readmitAgent(
 }
 
 /**
- * Marks an agent unreachable if the master refuses it after the registry has already admitted it. Otherwise the next
- * leader would wait for the agent to reregister.
+ * Undoes a readmission in the registry, by marking the agent unreachable. Called when the master refuses an agent after
+ * the registry write. Without this, the next leader would wait for the refused agent to reregister.
  */
 function revokeReadmission(state: MasterState, agentInfo: AgentInfo, effects: MasterEffect[]): void {
   const id = agentInfo.id!;

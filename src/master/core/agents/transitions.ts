@@ -23,8 +23,8 @@ export function beginTransition({ transitions }: MasterState, id: AgentId, trans
 }
 
 /**
- * Ends a transition when the registry has been written. `ok` is false if the registry rejected the change. Returns
- * whether the change takes effect.
+ * Ends a change of an agent's state, after its registry write. Returns true if the caller should apply the change.
+ * Returns false if the registry rejected it (`ok` is false), or if another change has cancelled it meanwhile.
  */
 export function endTransition(
   state: MasterState,

@@ -13,8 +13,8 @@ import { type Events, unusedPart } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
 
 /**
- * The threshold at which a client with unanswered offers counts as falling behind. Other clients must take this
- * fraction of the cpus that were free when those offers were sent.
+ * How much quicker clients may take before a client with unanswered offers counts as falling behind, as a fraction of
+ * the unused cpus. If 80 cpus were unused when the slow client got its offers, it falls behind once the others take 10.
  */
 const OVERTAKEN_PART = 1 / 8;
 
@@ -53,8 +53,9 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
   for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
   for (const client of stating) taken.set(client, statedPart);
 
-  // Give each slow client only as many extra offers as it needs to keep up with the quicker clients' shares. More would
-  // be risky: offers lock resources, and the client might never answer.
+  // Limit each slow client's extra offers to what it needs to reach the highest weighted share among the quicker
+  // clients. Offers lock their resources, so any further offers would be wasted if the slow client never answers.
+  // `parts` has what each slow client needs, as a fraction of the cluster.
   const parts = allocator.steering.partsToKeepUp(
     overtaken.map(({ client }) => client),
     taken,
@@ -67,9 +68,9 @@ export function protectAwaited(state: MasterState, events: Events): Recipient[] 
 }
 
 /**
- * Makes extra offers to slow clients (`overtaken`), so that they do not fall behind quicker clients. Offers only agents
- * that have both cpus and memory free. Afterwards, lowers the slow clients' offer limits again, so that the rest of the
- * allocation cycle does not send them useless leftovers, such as memory that quicker clients have declined.
+ * Makes extra offers to the slow clients (`overtaken`), on agents that have both cpus and memory free. Then lowers the
+ * grant limits that `protectAwaited` has raised. Otherwise the rest of the allocation cycle would send the slow clients
+ * useless leftovers, such as memory without cpus that a quicker client has declined.
  */
 export function offerToProtected(
   state: MasterState,

@@ -26,8 +26,9 @@ export class Budget {
    */
   total: number;
   /**
-   * Whether the rate `base` suffices to offer every agent once in each allocation interval. If not, half of `base` is
-   * spent on occasional large batches of offers, so that clients still get to see every agent (whole-events.ts).
+   * Whether `base` is enough to offer every agent once in each allocation interval: 1,000 offers a second and an
+   * interval of 1 s cover 1,000 agents. In a larger cluster, half of `base` is set aside for whole events, so that
+   * clients still get to see every agent (whole-events.ts).
    */
   coversCluster = true;
   /** The minimum number of tokens that a client must have before it is sent an OFFERS event. */
@@ -38,8 +39,8 @@ export class Budget {
    */
   depth = Infinity;
   /**
-   * One client's equal part of the fixed budget, in offers per second. On a REVIVE, a client gets this many extra
-   * tokens for each second since its previous REVIVE.
+   * `base` divided by the number of clients, in offers per second. On a REVIVE, a client gets this many extra tokens
+   * for each second since its previous REVIVE.
    */
   basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();

@@ -66,11 +66,12 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
 }
 
 /**
- * Whether the client's offers should be held back, because it has not answered an offer that is large enough for a
- * task. Offers lock their resources, so such a client would end up locking every agent that others decline.
+ * Whether the client belongs in the state `holding`, which holds back further offers. That state is for a client that
+ * has not answered an exclusive offer large enough for a task. Exclusive offers lock their resources, so such a client
+ * would otherwise end up locking every agent that others decline.
  *
- * Always false if the offer rate limit is too low to offer all agents in each allocation interval. That limit then
- * restrains the client enough.
+ * Always false if the budget is too small to offer all agents in each allocation interval. In such a cluster, the token
+ * bucket restrains the client enough.
  */
 function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
   const hasAsked = hasJustRevived(recipient, nowMs);
@@ -84,23 +85,25 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
 }
 
 /**
- * The time at which a throttled client may get offers again. A short delay follows each full OFFERS event, so that the
- * client has time to send SUPPRESS. A wait for rate-limit tokens is rounded up, so that many clients become ready
- * together and share one allocation cycle.
+ * The time at which a throttled client may get offers again.
+ * - If it has enough tokens: `GROW_MS` after its last full OFFERS event, which gives it time to send SUPPRESS.
+ * - Otherwise: when its bucket has refilled enough. This time is rounded up to a multiple of `GROW_MS`, so that many
+ *   clients become ready together and share one allocation cycle.
  */
 function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
   if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
 
-  // A client may overdraw its token bucket by up to `depth` tokens. If that credit is used up, wait only until the
-  // client can borrow enough for one OFFERS event, not until its balance is positive.
+  // A bucket may go down to `-depth` tokens. If it is too close to that floor to pay for one more OFFERS event, wait
+  // only until it can pay for one on credit. Otherwise wait until it can pay without credit.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
 }
 
 /**
- * The time of the next OFFERS event for a client whose offers are spread over time (rations.ts). Returns -Infinity if
- * the client need not wait. Returns Infinity if it must wait and is idle: an idle client does not justify a timer and
- * an extra allocation cycle, so the periodic allocation run serves it.
+ * Until when the client's ration (rations.ts) delays its next OFFERS event. There are two special results:
+ * - -Infinity: there is no delay.
+ * - Infinity: there is a delay, but the client is unlikely to use offers. It waits for the periodic allocation run,
+ *   since it is not worth a timer and an extra allocation cycle.
  */
 function nextRationMs(state: MasterState, recipient: Recipient): number {
   const { rationMs, history } = recipient;
@@ -128,8 +131,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // The client may get offers again, so request an allocation cycle now. Skip that if the client is unlikely to want
-    // more: it is idle, had left offers unanswered, and its last OFFERS event was not cut off by the size limit.
+    // Request an allocation cycle now, since the client may be waiting for offers. The exception is a client that comes
+    // from `holding`, is unlikely to use offers, and whose last OFFERS event was not full.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
@@ -142,8 +145,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
 }
 
 /**
- * Whether an allocation cycle may raise the number of offers that the client may get. False if the client is paused, at
- * its quota, or removed.
+ * Whether the client may get offers beyond its normal limit, such as an overdraft or a whole event. False if it is
+ * paused, at its quota, or removed.
  */
 export function isEligible({ state }: Recipient): boolean {
   return state !== 'paused' && state !== 'at-quota' && state !== 'removed';

@@ -14,15 +14,16 @@ interface OffersEvent {
   /** The number of offers in this OFFERS event so far. */
   offered: number;
   /**
-   * How many of the offers are exempt from the client's rate limit. These offers belong to an occasional large batch,
-   * which has its own limit (whole-events.ts).
+   * How many of the offers cost the client no tokens. These are the offers of a whole event, which have a separate rate
+   * limit (whole-events.ts).
    */
   paid: number;
 }
 
 /**
- * The fraction of the cluster's cpus that no task or executor uses. Offered cpus count as unused. Unanswered offers
- * pile up when the master is overloaded, and counting them as used would trigger even more offers.
+ * The fraction of the cluster's cpus that no task or executor uses. Offered cpus count as unused, because unanswered
+ * offers pile up when the master is overloaded. If those cpus counted as used, slow clients would seem to be falling
+ * behind, and would be sent even more offers (awaited.ts).
  */
 export function unusedPart({ allocator, counters }: MasterState): number {
   return Math.max(0, 1 - allocator.steering.partOfCpus(counters.used.nonRevocable.get('cpus') ?? 0));

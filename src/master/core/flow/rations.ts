@@ -39,11 +39,11 @@ export function isRationed(state: MasterState, recipient: Recipient): boolean {
 }
 
 /**
- * The maximum number of offers in a client's OFFERS event between periodic allocation runs; Infinity if unlimited. Two
- * kinds of client are limited, to about the number of agents divided by the number of clients:
- * - Rationed clients, whose offers are spread over time (`isRationed`).
- * - New frameworks that have launched tasks but never declined or revived. They may turn out to hoard offers, and would
- *   then lock all the agents that the rationed clients leave free.
+ * The maximum number of offers in a client's OFFERS event between periodic allocation runs. It is Infinity, except for
+ * two kinds of client, which get about (number of agents ÷ number of clients):
+ * - A rationed client (`isRationed`).
+ * - A new client that has used offers, but has never declined or sent REVIVE. It may turn out to keep offers without
+ *   answering. Without a limit, it would lock all the agents that the rationed clients leave free.
  */
 export function rationSize(state: MasterState, recipient: Recipient): number {
   const { budget } = state.flow;

@@ -5,14 +5,14 @@ import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
 /**
- * A new client may get an initial burst of offers. Its token bucket starts with this many seconds' worth of tokens,
- * capped at one per agent. `addRecipient` may raise that amount.
+ * A new client's token bucket starts with at least this many seconds of its part of the fixed budget, or with one token
+ * per agent if that is less. These tokens pay for an initial burst of offers.
  */
 const SUBSCRIBE_SECONDS = 10;
 
 /**
- * A new client may lose its initial extra rate-limit tokens if it leaves an offer unanswered for this long. The value
- * is well below `EXCLUSIVE_MS`, after which the same resources are offered to other clients too.
+ * How long a new client may leave an offer unanswered before it risks losing its initial extra tokens (`noteSeenAll`).
+ * This is well below `EXCLUSIVE_MS`, the time after which the offer becomes optimistic.
  */
 const KEPT_MS = 5000;
 
@@ -21,8 +21,8 @@ function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }:
 }
 
 /**
- * Keeps one rate-limiting record (`Recipient`) for each role in which the framework takes ordinary offers. Call it
- * whenever that set of roles may have changed.
+ * Adds and removes the framework's pacing records (`Recipient`). An active framework without a job queue has one for
+ * each role in which it has neither suppressed offers nor stated a demand. Call this whenever that may have changed.
  */
 export function updateRecipients(state: MasterState, framework: Framework): void {
   if (!state.settings.adaptiveOffers) return;
@@ -126,9 +126,12 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 }
 
 /**
- * Refills a client's token bucket after a REVIVE. A client that had suppressed offers gets a token for every agent.
- * Other clients get only `basePerClient` tokens per second since their previous REVIVE, because some frameworks revive
- * after every task. Either way, the bucket then holds enough for at least one OFFERS event.
+ * Adds tokens to a client's bucket after a REVIVE:
+ * - After a SUPPRESS, the client gets a token for every agent.
+ * - Otherwise it gets only `basePerClient` tokens for each second since its previous REVIVE. Some frameworks revive
+ *   after every task, and a full refill each time would defeat the rate limit.
+ *
+ * Either way, the bucket ends up with enough tokens for at least one OFFERS event.
  */
 function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
   const { flow, agents, nowMs } = state;
@@ -137,7 +140,8 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
   const tokens = Math.min(budget.tokensOf(recipient.bucket, nowMs) + earned, agents.size + budget.depth);
   budget.set(recipient.bucket, nowMs, Math.max(first, tokens));
 
-  // Go back to small OFFERS events only if the client has sent SUPPRESS, or has used an offer, since its last REVIVE.
+  // OFFERS events start small and then grow. Restart that ramp-up only if the client has sent SUPPRESS, or has used an
+  // offer, since its previous REVIVE.
   const startsSmall = wasSuppressed || recipient.usedMs >= recipient.revivedMs;
   if (startsSmall) recipient.filledMs = null;
   recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);
@@ -153,9 +157,9 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 /**
  * Lifts the size limit on a client's OFFERS events, once the client has been offered all available agents.
  *
- * A client that hoards these offers also loses the extra rate-limit tokens it got on subscribing. This matters if
- * several frameworks hoard. Whenever one framework's offers stopped being exclusive, the next would spend its extra
- * tokens and get the whole cluster at once.
+ * Also takes away the extra tokens that the client got on subscribing, if it has never revived and has left an offer
+ * unanswered for `KEPT_MS`. Suppose that frameworks A and B both keep their offers. When A's offers become optimistic,
+ * B would otherwise spend its extra tokens and lock the whole cluster at once.
  */
 export function noteSeenAll({ flow: { budget }, frameworks, nowMs }: MasterState, recipient: Recipient): void {
   const { bucket, hasRevived, frameworkId } = recipient;

@@ -30,8 +30,8 @@ export interface OfferHistory {
 }
 
 /**
- * The rate-limiting state of a client (a framework in one role) that takes ordinary offers. The record is dropped when
- * the client stops taking them, for example because it sends SUPPRESS or states a demand.
+ * The pacing state of one client. The record exists only while the client takes unsolicited offers. It is dropped when,
+ * for example, the client sends SUPPRESS or states a demand.
  */
 export interface Recipient {
   readonly frameworkId: FrameworkId;
@@ -54,7 +54,10 @@ export interface Recipient {
    * may get offers again (the state `open`).
    */
   filledMs: number | null;
-  /** Whether the client's answer to an OFFERS event is overdue. If so, further offers do not wait for an answer. */
+  /**
+   * Whether the wait for the client's answer to an OFFERS event has timed out. Until the client does answer, the master
+   * sends it further events without waiting for an answer to each.
+   */
   isLate: boolean;
   /** The time of the client's latest REVIVE; `sinceMs` if there was none. */
   revivedMs: number;
@@ -66,28 +69,28 @@ export interface Recipient {
    */
   wantedMs: number;
   /**
-   * The earliest time of the next OFFERS event if the client's offers are being spread over time (rations.ts). Null
-   * unless its latest decline set an offer filter.
+   * The earliest time at which the client's ration allows its next OFFERS event (rations.ts). Null if the client has
+   * never declined, or if its latest decline set no offer filter.
    */
   rationMs: number | null;
   /** The agents that this client has declined and may not get again until other clients have had a turn. */
   readonly skipped: Set<AgentId>;
   /**
-   * Tracks the occasional large batches of offers to this client (whole-events.ts); null until it declines an offer.
+   * The state of this client's whole events (whole-events.ts); null until it declines an offer with cpus and memory.
    */
   sweep: Sweep | null;
 }
 
 /**
- * The master occasionally sends a client a very large OFFERS event, so that the client eventually sees every agent.
- * This record tracks those events for one client (whole-events.ts).
+ * Tracks one client's whole events: the occasional OFFERS events with about 1,000 agents, through which the client
+ * eventually sees every agent (whole-events.ts).
  */
 export interface Sweep {
-  /** The position in the list of agents at which the client's next large batch of offers starts. */
+  /** The position in the list of agents at which the client's next whole event starts. */
   cursor: number;
-  /** When the client last got a large batch of offers (a whole event). */
+  /** When the client last got a whole event. Before the first one, when this record was created. */
   sweptMs: number;
-  /** Whether the client has been offered every free agent. True if its last large batch of offers was not full. */
+  /** Whether the client has been offered every free agent, because its last whole event ran out of agents. */
   hasSeenAll: boolean;
   /** When the filter of the client's latest decline ends. */
   refusesUntilMs: number;
@@ -102,7 +105,9 @@ export interface Decline {
   readonly recipient: Recipient;
   readonly agentId: AgentId;
   readonly resources: Resources;
-  /** A copy of the client's `revivedMs`, used to detect a later REVIVE, which cancels this decline. */
+  /**
+   * The client's `revivedMs` at the time of the decline. If the two differ, a later REVIVE has cancelled the decline.
+   */
   readonly revivedMs: number;
   /**
    * The earliest time at which the client may be offered these resources again. Initially this is when its offer filter
@@ -139,8 +144,9 @@ export interface Flow {
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
   /**
-   * Set when a framework is first caught hoarding offers. The next time freed resources are offered, clients with work
-   * win ties in the fair-share order. `offerFreed` in run.ts explains why, and clears the flag.
+   * Whether a framework has newly been found to leave offers unanswered until they become optimistic. If so, the next
+   * freed resources go first to clients with work, among clients with equal shares. `offerFreed` in run.ts explains
+   * why, and clears the flag.
    */
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */
@@ -153,9 +159,7 @@ export interface Flow {
    * are at least one allocation interval apart.
    */
   tickMs: number;
-  /**
-   * The earliest time at which the rate limit allows the next large batch of offers to any client (whole-events.ts).
-   */
+  /** The earliest time of the next periodic whole event. All clients share this rate limit (whole-events.ts). */
   sweptMs: number;
   /** The time by which the offer filters from all recorded declines will have expired. */
   filtersEndMs: number;

@@ -37,8 +37,9 @@ export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Fram
 }
 
 /**
- * Updates a client's pacing state when one of its exclusive offers is removed. If the offer was in the client's latest
- * OFFERS event, or was its last unanswered offer, the master stops waiting for an answer.
+ * Updates a client's pacing state when one of its exclusive offers is removed. The master stops waiting for the
+ * client's answer if the offer is no older than the client's latest full OFFERS event, or if the framework has no
+ * exclusive offers left.
  */
 export function noteAnswered(state: MasterState, { framework, role, madeMs }: Offer): void {
   const recipient = framework.recipients.get(role);
@@ -81,8 +82,8 @@ export function noteUnused(state: MasterState, offer: Offer): void {
 }
 
 /**
- * Updates pacing after a framework has used an offer. The unused resources (`rest`) are passed on to other clients,
- * unless the framework has set `refuseSeconds` to 0 to be offered them again.
+ * Updates pacing after a framework has used an offer. The unused part of the offer (`rest`) is passed on to other
+ * clients, unless `refuseSeconds` is 0, which means that the framework wants to be offered that part again.
  */
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
   const { flow, agents, nowMs } = state;
@@ -135,8 +136,9 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     const recipient = recipients.get(role);
     if (recipient !== undefined && isRationed(state, recipient)) transition(state, recipient, 'changed');
 
-    // A role with a quota may get an agent's cpus and memory in separate offers. If each declined piece were offered
-    // again at once, the pieces would never be free at the same time, and could never form a usable offer.
+    // If the role has a quota, pass on only offers with both cpus and memory. Such a role may get an agent's cpus in
+    // one offer and its memory in another. If each were offered again as soon as it is declined, the two would never be
+    // free at the same time, and could never form a usable offer.
     const hasQuota = state.quotas.has(topLevelRole(role));
     const agentIds = ofRole.filter(({ resources }) => !hasQuota || isUsable(resources)).map(({ agentId }) => agentId);
     if (agentIds.length > 0) passOn(state, ofRole[0]!, agentIds);

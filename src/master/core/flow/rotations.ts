@@ -16,8 +16,8 @@ import type { MasterState, Offer } from '../state.js';
 import { type Decline, isBusy, type Recipient, type Rotation } from './records.js';
 
 /**
- * If more clients than this may want a declined agent, running an allocation cycle is cheaper than checking each
- * client.
+ * Before it requests an allocation cycle for a declined agent, the master checks whether any client wants the agent.
+ * With more clients to check than this, it skips the check, because the cycle is cheaper.
  */
 const FEW_TAKERS = 16;
 
@@ -49,8 +49,9 @@ export function passOn(state: MasterState, { framework, role }: Offer, agentIds:
   for (const id of flow.stating) if (id !== framework.id) steering.addWaitingClients(id, takers);
   if (takers.length > 0) steering.passOn(agentIds, takers);
 
-  // Add an allocation cycle halfway between two periodic runs, so that idle clients get a turn at this agent. Busy
-  // clients may jump the queue for an agent they have declined, and could otherwise get it in every run.
+  // If the declining client is busy (likely to use offers), request an extra allocation cycle halfway between two
+  // ticks, so that idle clients get a turn at the agent. Each tick lifts the skipping of busy clients (`readmitBusy`),
+  // so without the extra cycle the busy client could get the agent every time.
   const halfwayMs = flow.tickMs + steering.intervalMs / 2;
   const isInTheWay = own !== undefined && isBusy(own.history, nowMs) && agentIds.some((id) => flow.rotations.has(id));
   if (isInTheWay && state.allocatedMs < halfwayMs) flow.dueMs = Math.min(flow.dueMs, halfwayMs);
@@ -102,7 +103,7 @@ function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, a
 }
 
 /**
- * Gives other clients a turn at a declined agent, by skipping the declining client until the allocation interval ends.
+ * Keeps declined resources from the client that declined them until the next tick, so that other clients get a turn.
  * Does nothing if the client's own offer filter already lasts that long.
  */
 function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline: Decline): void {

@@ -16,9 +16,8 @@ import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 
 /**
- * When shares are equal, the client with the fewest past allocations goes first. Subtracting this value from a client's
- * count makes the client win such ties. It exceeds any real count, but is small enough to keep floating-point sums
- * exact.
+ * Subtracted from a client's count of grants to make it win ties: among equal shares, the client with the fewest grants
+ * goes first. The value exceeds any real count, but is small enough to keep floating-point sums exact.
  */
 const HEAD_START = 2 ** 32;
 
@@ -57,8 +56,8 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
 }
 
 /**
- * Advances the pacing state of every client whose timeout has expired. Returns the first client whose pause has ended,
- * or null. The caller sends that client a large batch of offers.
+ * Advances the pacing state of every client whose timeout has expired. Returns the first client that thereby leaves the
+ * state `paused`, or null if none does. The caller sends that client a whole event.
  */
 function fireTimeouts(state: MasterState): Recipient | null {
   let resumed: Recipient | null = null;
@@ -121,8 +120,9 @@ function direct(
 }
 
 /**
- * Lets clients get any number of offers in this cycle, so that all free agents are offered as in Mesos. A client that
- * is sitting on earlier offers (`holding`) gets at most the number of agents divided by the number of clients.
+ * Lets clients get any number of offers in this cycle, so that all free agents are offered as in Mesos. Exceptions:
+ * - A client with unanswered offers (`holding`) gets at most the number of agents divided by the number of clients.
+ * - A client keeps its limit if it is paused or at its quota, or if its events are still growing after a REVIVE.
  */
 function liftLimits(state: MasterState, events: Events): void {
   for (const recipient of state.flow.recipients.values()) {
@@ -148,8 +148,9 @@ function mayNeedGpus({ client, history }: Recipient): boolean {
 }
 
 /**
- * Adds GPU agents to an OFFERS event that is already full. The allocator considers GPU agents last, so a small event
- * would never include them. A framework gets only one extra agent if it has not launched a task yet.
+ * Adds agents with GPUs to a full OFFERS event, if the client may need GPUs. The allocator considers these agents last,
+ * so a small event would never include them. The event may double in size, or grow by just one agent if the framework
+ * has not launched a task yet.
  */
 function offerGpus(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const { allocator, flow, nowMs } = state;
@@ -184,9 +185,9 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   });
   const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
 
-  // Prevent a series of unresponsive new frameworks from locking the same agents for 10 s each. When shares are equal,
-  // the client with the fewest past allocations normally wins, which favours new frameworks. So after a framework is
-  // caught hoarding offers, break ties in favour of clients that have work.
+  // If a framework has just been found to leave its offers unanswered, let clients with work win ties between equal
+  // shares. Normally the client with the fewest grants wins, which favours new frameworks. A series of new frameworks
+  // that never answer could then lock the same agents for 10 s each.
   const preferred = flow.hasNewHolder ? flow.takers : [];
   for (const { client } of preferred) steering.addGrants(client, -HEAD_START);
   steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
@@ -207,9 +208,9 @@ function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): vo
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // Also retry if the allocator has counted this OFFERS event as full (`room` is 0), because that count can be too
-    // high. The quota stage and the fair-share stage may both allocate from the same agent. The allocator counts two
-    // offers then, although the client gets one merged offer.
+    // Visit the agents again if the client may now get agents that it had declined, or if its grant limit (`room`) is
+    // used up. The limit can run out before the event is full: if stages 1 and 2 both grant resources of the same
+    // agent, the two grants are merged into one offer.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

@@ -15,12 +15,15 @@ import { stopSkipping } from './rotations.js';
 
 const WHOLE_EVENT = 1000;
 
-/** To build a large batch of offers, agents are visited in chunks of this size. */
+/** To build a whole event, agents are visited in chunks of this size. */
 const STRETCH = 250;
 
-/** How long a new client must wait for a large batch of offers. Its first OFFERS event is large anyway. */
+/**
+ * A new client gets no whole event for this long, unless it launches a task or sends REVIVE. It needs none yet, because
+ * the extra tokens that it got on subscribing have just paid for many offers.
+ */
 const AFTER_SUBSCRIBE_MS = 16_000;
-/** How long a client must wait for a large batch of offers after it has used an offer. */
+/** After a client has used an offer, it gets no whole event for this long, unless it sends REVIVE. */
 const AFTER_USE_MS = 8000;
 
 const MAX_PAUSE_MS = 10_000;
@@ -30,10 +33,11 @@ const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
 /**
- * The number of offers to allow in the first OFFERS event after a REVIVE, or 0 if the usual limit is enough.
+ * How many offers to allow at least in a framework's first OFFERS event after a REVIVE; 0 means the usual limit.
  *
- * A framework with long offer filters needs a large event. If it declined the agents a few at a time, it would not see
- * them together for a long time. The number grows with the time since its last launch or REVIVE, up to `WHOLE_EVENT`.
+ * The result is positive only if the framework's latest offer filter was longer than `MAX_PAUSE_MS`. If such a
+ * framework declined the agents a few at a time, it would not see them together for a long time. It may get
+ * `basePerClient` offers for each second since its last launch or REVIVE, up to `WHOLE_EVENT`.
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
@@ -62,8 +66,8 @@ export function noteFilter(state: MasterState, recipient: Recipient, untilMs: nu
 }
 
 /**
- * Whether the client can do without a whole event (one large batch of offers), because it has recently subscribed or
- * used an offer. Pausing its offers, or making it decline many agents at once, would only delay its next tasks.
+ * Whether the client needs neither a whole event nor a pause, because it has recently subscribed or used an offer. Both
+ * would only delay its next tasks: a pause stops its offers, and a whole event makes it decline many agents at once.
  */
 function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: number, afterUseMs: number): boolean {
   if (history.askedMs < sinceMs) return nowMs < sinceMs + AFTER_SUBSCRIBE_MS;
@@ -98,8 +102,8 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
 }
 
 /**
- * Sends whole events (large batches of offers) to the clients that have waited longest for one. Runs once in each
- * allocation interval, and spends half of the cluster-wide offer rate `budget.base`.
+ * Sends whole events to the clients that have waited longest for one. Runs at each tick, and may spend half of the
+ * fixed budget (`budget.base`).
  */
 export function sweepCluster(state: MasterState, events: Events, cycle: SteeredCycle): void {
   const { flow, nowMs } = state;
@@ -118,8 +122,8 @@ export function sweepCluster(state: MasterState, events: Events, cycle: SteeredC
 }
 
 /**
- * Offers a client a batch of about `WHOLE_EVENT` agents, and returns the number of offers. Each batch continues through
- * the agent list from where the client's previous batch stopped.
+ * Adds about `WHOLE_EVENT` agents to the client's OFFERS event, and returns the number of offers added. Continues
+ * through the list of agents from where the client's previous whole event stopped.
  */
 export function offerWhole(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): number {
   const { flow, nowMs } = state;
@@ -139,8 +143,8 @@ export function offerWhole(state: MasterState, events: Events, cycle: SteeredCyc
   }
   events.allow(recipient, allowed);
 
-  // Delay the next large batch in proportion to the size of this one. Count at least one offer for every `STRETCH`
-  // agents visited, so that searches that find nothing are rate-limited too.
+  // Delay the next whole event, for any client, by the time that half of the fixed budget needs to pay for this one.
+  // Charge at least one offer per `STRETCH` agents visited, so that searches that find nothing are rate-limited too.
   const count = event.offered - offered;
   const costMs = (2 * 1000 * Math.max(count, visited / STRETCH)) / flow.budget.base;
   flow.sweptMs = Math.max(flow.sweptMs, nowMs - steering.intervalMs) + costMs;
