@@ -14,7 +14,10 @@ export function hasReleasedResources(state: TaskState): boolean {
   return isTerminal(state) || state === 'TASK_UNREACHABLE';
 }
 
-/** Adds the resources of a task or executor to the usage totals, multiplied by `times`, which may be negative. */
+/**
+ * Adds the resources of a task or executor to the usage totals of the cluster and the framework. `times` is a
+ * multiplier: 1 adds one task, and -3 subtracts three equal tasks.
+ */
 export function countUse(
   { counters }: MasterState,
   { framework, role, resources }: Task | Executor,

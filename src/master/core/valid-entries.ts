@@ -1,7 +1,10 @@
 /** Copies entries of the registry, without those that are no longer valid. */
 import { MeteError } from '../../base/errors.js';
 
-/** Adds entries, except those for which `check` throws a MeteError. */
+/**
+ * Copies the entries of `from` into `to`. If `check` throws a MeteError for an entry, the entry is skipped and the
+ * error's message is added to `rejected`.
+ */
 export function fill<K, V>(
   to: Map<K, V>,
   from: ReadonlyMap<K, V>,

@@ -25,7 +25,7 @@ export function addExecutor(state: MasterState, executor: Executor): Executor {
   return executor;
 }
 
-/** Removes an executor and releases its own resources. Its tasks get their own status updates. */
+/** Removes an executor and releases its resources, but not those of its tasks: each task ends by a status update. */
 export function removeExecutor(state: MasterState, executor: Executor): void {
   const { framework, agent, role, resources, info } = executor;
   state.allocator.recoverResources(framework.id, agent.id, role, resources);

@@ -14,7 +14,7 @@ export function kill(state: MasterState, framework: Framework, call: MessageOf<'
   const { taskId, agentId, killPolicy } = call;
   const task = framework.tasks.get(taskId);
   if (task === undefined) {
-    // The task is unknown, so treat the call as a reconciliation request.
+    // There is no such task to kill. Answer as for RECONCILE: tell the framework what is known about this task id.
     const wanted = agentId === undefined ? { taskId } : { taskId, agentId };
     reconcile(state, framework, { type: 'RECONCILE', tasks: [wanted] }, effects);
     return;

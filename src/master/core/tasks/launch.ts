@@ -1,6 +1,7 @@
 /**
- * LAUNCH and LAUNCH_GROUP. This is the hot path: frameworks launch thousands of tasks that differ only in their ids. So
- * equal resources and executors reuse the earlier objects, whose encodings are cached.
+ * Performs the operations LAUNCH and LAUNCH_GROUP. This is the hot path: frameworks launch thousands of tasks that
+ * differ only in their ids. Such tasks share the objects for their resources and executor, so that the cached encodings
+ * of those objects are reused.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { ContainerInfo } from '../../../protocol/messages/container.js';
@@ -64,7 +65,7 @@ export function launch(
   }
 }
 
-/** Why the tasks cannot all be launched; null if they can. Changes nothing. */
+/** Dry run of a launch: returns the error for the first task that would be rejected, or null if all would launch. */
 export function launchRefusalOf(state: MasterState, acceptance: Acceptance, tasks: readonly TaskInfo[]): string | null {
   const { framework, agent } = acceptance;
   const context = contextOf(acceptance);
@@ -85,8 +86,9 @@ export function launchRefusalOf(state: MasterState, acceptance: Acceptance, task
 }
 
 /**
- * Launches a validated task. Returns a template with which equal tasks can be launched quickly, or null if the task
- * needed a new executor.
+ * Launches a validated task. `given` is the task as the framework sent it; `task` also has the omitted fields filled
+ * in. Returns a template for the fast launch of equal tasks (`launchEqual`), or null if this task started a new
+ * executor.
  */
 function launchOne(
   state: MasterState,
@@ -194,7 +196,10 @@ export function launchGroup(
   toAgent(agent, withDefaultUser(state, acceptance, message), effects);
 }
 
-/** The resources that a task may use: the unused part of the offers, plus every offered shared volume. */
+/**
+ * The resources that the next task may use: what is left of the accepted offers, plus all offered shared volumes. A
+ * shared volume stays available even if an earlier task uses it.
+ */
 function availableIn({ remaining, shared }: Acceptance): Resources {
   return shared.isEmpty ? remaining : remaining.nonShared().plus(shared);
 }
@@ -226,7 +231,7 @@ function copyData(info: ExecutorInfo): ExecutorInfo {
   return info.data === undefined ? info : { ...info, data: info.data.slice() };
 }
 
-/** Executors as sent to agents, with the allocation role in their resources. */
+/** Caches the ExecutorInfo that is sent to the agent, in which each resource is marked with the executor's role. */
 const allocatedExecutors = new WeakMap<Executor, ExecutorInfo>();
 
 function allocatedExecutor(executor: Executor): ExecutorInfo {

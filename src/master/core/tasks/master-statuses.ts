@@ -50,9 +50,10 @@ export function masterStatus(state: MasterState, detail: StatusDetail): TaskStat
 }
 
 /**
- * Builds the reply to a reconciliation request for a known task. If the task belongs to a job and has ended, the reply
- * repeats the agent's original status. The job controller records only the first terminal status that it receives, so
- * the reply must carry the real time and cause.
+ * Builds the status that answers a reconciliation request for a known task.
+ *
+ * For an ended task of a job, the answer is a copy of the original terminal status, with the real time and cause. A
+ * generic answer could lose both, because the job controller records only the first terminal status that it receives.
  */
 export function repeatedStatus(state: MasterState, task: Task, taskState: TaskState, message: string): TaskStatus {
   const { id: taskId, framework, agentId, executorId, statuses } = task;
@@ -100,7 +101,10 @@ export function countTerminated(state: MasterState, framework: Framework, ended:
   framework.counters.ended[ended] += count;
 }
 
-/** The state last forwarded to the framework; the current state if no status is outstanding. */
+/**
+ * The state in the last status update for the framework, which may lag behind `task.state`. Falls back to `task.state`
+ * if no such update is recorded.
+ */
 export function forwardedState(task: Task): TaskState {
   return task.updateState ?? task.state;
 }

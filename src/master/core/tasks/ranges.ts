@@ -11,7 +11,7 @@ function hasLabels({ labels }: RecordedStatus): boolean {
   return labels !== undefined;
 }
 
-/** Whether the task might run a range of array indices. This quick test skips ordinary tasks in long lists. */
+/** A cheap pre-check for `indicesOf`: false means that the task has no array indices to expand. */
 export function mayBeRange({ framework, statuses }: Task): boolean {
   return framework.info.runsJobs === true && statuses.some(hasLabels);
 }
@@ -55,8 +55,8 @@ export function runningIndexOf(task: Task): Task {
 }
 
 /**
- * Expands tasks into one virtual task for each array index. Works backwards from the end of the list, and stops once
- * there are at least `count` virtual tasks.
+ * Applies `indicesOf` to the last tasks of the list, and returns the results in list order. Takes just enough tasks for
+ * at least `count` results, or all tasks if there are too few.
  */
 export function latestIndices(tasks: readonly Task[], count: number): Task[] {
   const found: Task[][] = [];

@@ -1,7 +1,10 @@
 /**
- * Handles RECONCILE by sending the latest state of each task. The replies have no uuid, so they need no
- * acknowledgement. The master does not reply about an unknown task while its agent has yet to reregister after a
- * failover or disconnect, or while a change of the agent's state is being written to the registry.
+ * Handles RECONCILE, with which a framework asks for the latest state of its tasks. The replies have no uuid, so they
+ * need no acknowledgement.
+ *
+ * There is no reply about an unknown task while the answer could still change:
+ * - The task's agent has yet to reregister after a failover or disconnect.
+ * - A change of that agent's state is being written to the registry.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
@@ -33,8 +36,9 @@ export function reconcile(
 }
 
 /**
- * Resends TASK_STARTING and TASK_RUNNING. Some frameworks opt out of acknowledging these updates, so they get no
- * retries and may have missed an update.
+ * Resends the state of starting and running tasks after their agent or framework has reconnected. This is for
+ * frameworks that opt out of acknowledging TASK_STARTING and TASK_RUNNING: agents send those updates only once, so one
+ * may have been lost.
  */
 export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects: MasterEffect[]): void {
   for (const task of tasks) {

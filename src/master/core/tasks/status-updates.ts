@@ -26,7 +26,10 @@ import { forwardedState } from './master-statuses.js';
 import { countUpdates, recordedStatus, removeTask, setState, updateTask, withStatus } from './tasks.js';
 import { hasUpdateUuid, isUpdateUuid, setUpdateUuid } from './update-uuid.js';
 
-/** Records a status that needs an acknowledgement. The status's uuid starts at the byte offset `at` of `uuid`. */
+/**
+ * Stores on the task the state and uuid of an update that the framework must acknowledge. The buffer `uuid` may hold
+ * several uuids; this update's uuid starts at the byte offset `at`.
+ */
 export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array, at = 0): void {
   task.updateState = state;
   setUpdateUuid(task, uuid, at);
@@ -57,8 +60,8 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
 }
 
 /**
- * Finds the task for a message in a batch. Batches are mostly in launch order, so the task is usually the next in the
- * agent's list (`expected`). Trying that task first saves a lookup.
+ * Finds the task for one row of a batched message. `expected` is a guess that saves a lookup: the task that follows the
+ * previous row's task in the agent's list. The guess is usually right, because rows are mostly in launch order.
  */
 function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
   return expected?.framework === framework && expected.id === taskId ? expected : findTask(agent, framework, taskId);
@@ -97,8 +100,8 @@ export function statusUpdate(
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
   if (task !== undefined && status.uuid !== undefined) {
-    // Record the status even if the framework is disconnected. Reconciliation must report this state: the task's latest
-    // state may be ahead of updates that the framework has yet to receive.
+    // Record the update even if the framework is disconnected, because reconciliation must answer with this update's
+    // state. `task.state` could skip ahead: it may be TASK_FINISHED while TASK_RUNNING is still being delivered.
     awaitAcknowledgement(task, status.state, status.uuid);
   } else if (task !== undefined && isStart(status.state)) task.updateState = status.state;
   if (isForwarded) toFramework(framework, addColumns({ type: 'UPDATE', status }, more), effects);
@@ -123,8 +126,9 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
 }
 
 /**
- * Applies all status updates of a batch except the first. For speed, counters are updated once for each sequence of
- * equal tasks. Tasks with the same status history and timestamp also share one array of statuses.
+ * Applies the remaining status updates of a batched message; the caller has applied `first`. Two optimizations:
+ * - Consecutive tasks with the same state, role and resources are added to the counters in one step.
+ * - Consecutive tasks with the same status history and timestamp share one array of statuses.
  */
 function updateRows(
   state: MasterState,
@@ -157,9 +161,9 @@ function updateRows(
     }
     run.count++;
 
-    // Record the task's start time, which determines how much work a preemption would lose. The statuses of a batch are
-    // alike, so the first status stands in for the others. The return value can be ignored: `observeStatus` rewrites
-    // only TASK_KILLED statuses, which never take this path.
+    // Record the task's start time, which determines how much work a preemption would lose. Passing `first.status` is
+    // enough, since all statuses of the message are alike. `observeStatus` returns the status to forward, but changes
+    // only TASK_KILLED, which never takes this path.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -194,7 +198,7 @@ export function acknowledge(
     return;
   }
   let expected = first?.nextOnAgent ?? null;
-  /** The batch positions of acknowledgements that must not be forwarded. The first in the batch is at 0. */
+  /** The positions (from 0) of the call's acknowledgements that must not be forwarded; null if there are none. */
   let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
     const row = findRow(agent, framework, taskIds[i]!, expected);

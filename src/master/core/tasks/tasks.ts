@@ -57,8 +57,9 @@ const NO_EXTRAS: TaskExtras = Object.freeze({});
 const NO_STATUSES: readonly RecordedStatus[] = [];
 
 /**
- * Converts a task's resources. If the framework's previous task had equal resources, returns the same object, so that
- * its cached encoding is reused. Volumes are an exception, because `equals` ignores their path and mode.
+ * Converts a task's list of resources to `Resources`. If the framework's previous task had equal resources, returns
+ * that task's object, whose encoding is cached. Resources with disk information are not reused in this way, because
+ * `equals` ignores the path and mode of volumes.
  */
 export function resourcesOf(framework: Framework, { resources: list }: Pick<TaskInfo, 'resources'>): Resources {
   // This is usually a cache hit: the validation of the launch has just converted the same list.
@@ -112,7 +113,10 @@ function recordOf(
   };
 }
 
-/** Creates a task record by copying `like`. The new task is not added to its framework or agent. */
+/**
+ * Creates the record of another task with the same placement, resources and state as `like`. The new task is not added
+ * to its framework or agent.
+ */
 export function taskLike(like: Task, taskId: Task['id'], name: string): Task {
   return recordOf(taskId, name, like.extras, like, like.agent!, like.state, like.startedMs);
 }
@@ -126,9 +130,9 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // Tell the scheduler about new launches, so that it notices when a framework gets resources ahead of waiting jobs.
-  // Skip running tasks that a reregistering agent reports. They are not new, and calling the allocator for each would
-  // defeat the batching of agent registrations (allocator-batches.ts).
+  // Report a new launch to the scheduler, which checks whether it has overtaken a waiting request. The test for
+  // TASK_STAGING leaves out the running tasks of a reregistering agent. Those are not new, and an allocator call for
+  // each would defeat the batching of agent registrations (allocator-batches.ts).
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
@@ -163,8 +167,9 @@ export function recordedStatus(status: TaskStatus): RecordedStatus {
 }
 
 /**
- * Returns a copy of the list with the new status at the end. If the previous status has the same state, it is replaced.
- * This avoids `push`, whose spare array capacity would waste memory across the many ended tasks that are kept.
+ * Returns a copy of `statuses` that ends with `recorded`. If the last status has the same state, `recorded` replaces
+ * it. The list is copied because `push` would allocate spare capacity, which adds up over the many ended tasks that are
+ * kept.
  */
 export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus): Task['statuses'] {
   const kept = statuses.at(-1)?.state === recorded.state ? statuses.length - 1 : statuses.length;
@@ -220,8 +225,8 @@ export function countUpdates(
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state, task.agentId);
   countTerminated(state, framework, next, count);
-  // Count the reason only if this status is the one that ended the task. The master can learn of the end (`next`) while
-  // the agent is still delivering earlier statuses.
+  // Count the status's reason only if this status ended the task. It may be an older one: an agent can still be
+  // delivering TASK_RUNNING (`status`) when it reports that the latest state is TASK_FAILED (`next`).
   if (status.state !== next || status.reason === undefined) return;
   for (let i = 0; i < count; i++) countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
 }
@@ -270,8 +275,8 @@ export function restoreTask(task: Task, agent: Agent): void {
 }
 
 /**
- * Returns the tasks that were on an agent when it became unreachable, and have not been reported since. A second call
- * returns nothing.
+ * Returns the tasks that were on an agent when it became unreachable, and have not been reported since. Also deletes
+ * the agent's entry in `unreachableOwners`, so a second call returns an empty list.
  */
 export function takeUnreachableTasks(state: MasterState, id: AgentId): Task[] {
   const owners = [...(state.unreachableOwners.get(id) ?? [])];

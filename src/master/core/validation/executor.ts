@@ -16,7 +16,7 @@ import {
 /** The context of an executor: its framework and agent. */
 export interface ExecutorContext {
   readonly frameworkId: FrameworkId;
-  /** The role of the offers, used for resources without an allocation role. */
+  /** The role of the accepted offers. A resource that has no `allocationInfo` counts as allocated to this role. */
   readonly allocationRole: string;
   /** The framework's executor with this id on the agent, if it exists. */
   executor(id: ExecutorId): ExecutorInfo | undefined;

@@ -11,7 +11,7 @@ import { printDouble, printSet, type Refusal } from './refusal.js';
 /** The longest duration in Mesos, which stores nanoseconds in a signed 64-bit integer. */
 const MAX_SECONDS = 9_223_372_036.854775;
 
-/** The smallest normal double. */
+/** The smallest positive double with full precision. Amounts between 0 and this ("subnormal") are rejected. */
 const MIN_NORMAL = 2.2250738585072014e-308;
 
 /** The master's rules for frameworks. */

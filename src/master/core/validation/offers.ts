@@ -1,4 +1,7 @@
-/** Validates the offers and inverse offers of a call. Each check covers all offers before the next check starts. */
+/**
+ * Validates the offers and inverse offers that a call names. Each rule is checked for all offers before the next rule,
+ * so the reported error is that of the first broken rule, not that of the first bad offer.
+ */
 import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/schema.js';
 import type { Refusal } from './refusal.js';
 

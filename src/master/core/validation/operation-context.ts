@@ -10,8 +10,8 @@ export interface OperationContext {
   readonly allocationRole?: string | undefined;
   readonly principal?: string | undefined;
   readonly agentCapabilities: ReadonlySet<string>;
-  /** Dynamic reservations and volumes of the agent, without allocation roles. */
+  /** The agent's dynamic reservations and persistent volumes. They do not say to which role they are allocated. */
   readonly checkpointedResources: Resources;
-  /** Resources used on the agent by each framework, without allocation roles. */
+  /** The resources in use on the agent, one item per framework. They do not say to which role they are allocated. */
   usedResources(): Iterable<Resources>;
 }

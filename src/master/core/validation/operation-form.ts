@@ -38,13 +38,16 @@ export function validateOperationForm(operation: OperationMessage): Refusal {
   return 'Reservation updates are not yet implemented for the scheduler API.';
 }
 
-/** LAUNCH and LAUNCH_GROUP have no id: their only feedback is the status of their tasks. */
+/**
+ * Rejects an `id` on LAUNCH and LAUNCH_GROUP. An id requests status updates for the operation, but a launch reports its
+ * outcome only through the statuses of its tasks.
+ */
 export function validateOperationId({ type, id }: OperationMessage): Refusal {
   if (id === undefined || (type !== 'LAUNCH' && type !== 'LAUNCH_GROUP')) return null;
   return `The \`id\` field cannot be set on ${type} operations`;
 }
 
-/** The error for a missing field. Its inconsistent articles and full stops are those of Mesos. */
+/** The error for an operation that lacks the field for its type. The wording varies by type, to match Mesos. */
 function missing(type: OperationMessage['type']): string {
   const article = type === 'UNRESERVE' ? 'An' : 'A';
   const kind = type === 'GROW_VOLUME' ? 'operation' : 'offer operation';

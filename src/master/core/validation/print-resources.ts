@@ -1,4 +1,6 @@
-/** Formats resources as in Mesos' texts, with all reservation layers and allocation roles. */
+/**
+ * Formats resources as Mesos does in error messages, with all their reservations and the role they are allocated to.
+ */
 import type { DiskInfo, Resource } from '../../../protocol/messages/common.js';
 import { printReservation } from '../../../resources/print-text.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -6,7 +8,10 @@ import { resourcesToMessages } from '../../../resources/message-form.js';
 import { lotsToJson } from '../../../resources/print-json.js';
 import { printAmount } from './refusal.js';
 
-/** Formats a resource; `allocatedTo` is used if it has no allocation role. */
+/**
+ * Formats a resource, such as `cpus(allocated: ads):2`. `allocatedTo` is the role to show if the resource has no
+ * `allocationInfo`.
+ */
 export function printResource(resource: Resource, allocatedTo?: string): string {
   const role = resource.allocationInfo?.role ?? allocatedTo;
   let text = resource.name;
@@ -30,7 +35,7 @@ export function printResources(resources: Resources, allocatedTo?: string): stri
   return printResourceList(resourcesToMessages(resources), allocatedTo);
 }
 
-/** Formats resources as v1 JSON, as Mesos does for lists in messages. */
+/** Formats resources in the JSON form of Mesos' v1 API, which some of Mesos' error messages use. */
 export function printResourcesJson(resources: Resources, allocatedTo?: string): string {
   return JSON.stringify(lotsToJson(resources.lots, allocatedTo));
 }

@@ -100,7 +100,7 @@ export function validateWeight(role: string, weight: number, allowedRoles?: Read
   return `${failed} for role '${name}': Invalid weight '${printDouble(weight)}': Weights must be positive`;
 }
 
-/** Formats amounts in thousandths as `cpus:1; mem:2`; `{}` if there are none. */
+/** Formats amounts as `cpus:1; mem:2`, or `{}` if there are none. The input is in thousandths: 1000 prints as 1. */
 function printQuantities(amounts: ReadonlyMap<string, number>): string {
   if (amounts.size === 0) return '{}';
   const names = [...amounts.keys()].sort();

@@ -37,7 +37,7 @@ function validateValue(resource: Resource): Refusal {
   switch (resource.type) {
     case 'SCALAR':
       if (scalar === undefined || ranges !== undefined || set !== undefined) return 'Invalid scalar resource';
-      // Rejects amounts that round to zero thousandths, but not zero itself.
+      // Amounts are stored in thousandths. An exact 0 is valid, but an amount that would round to 0 (0.0004) is not.
       return scalar === 0 || (scalar >= 0.0005 && scalar !== Infinity) ? null : 'Invalid scalar resource: value <= 0';
     case 'RANGES':
       if (ranges === undefined || scalar !== undefined || set !== undefined) return 'Invalid ranges resource';
@@ -153,8 +153,8 @@ export function validateResourceList(resources: ResourceList): Refusal {
 }
 
 /**
- * Validates the resources of a task, executor or operation. If a resource has no allocation role, error messages show
- * `allocatedTo` instead.
+ * Validates the resources of a task, executor or operation. `allocatedTo` affects only error messages: it is the role
+ * shown for a resource that has no `allocationInfo`.
  */
 export function validateUsedResources(resources: ResourceList, allocatedTo?: string): Refusal {
   if (resources === undefined) return null;
@@ -211,9 +211,7 @@ function validatePersistence(resource: Resource, disk: DiskInfo): Refusal {
   return refusal === null ? null : `Invalid persistence ID for persistent volume: ${refusal}`;
 }
 
-/**
- * All resources must be writable persistent volumes; `allocatedTo` is used for resources without an allocation role.
- */
+/** Checks that all resources are writable persistent volumes. `allocatedTo` affects only error messages. */
 export function validateVolumes(volumes: readonly Resource[], allocatedTo?: string): Refusal {
   for (const volume of volumes) {
     const { disk } = volume;
@@ -234,7 +232,10 @@ export function validateSingleProvider(resources: readonly Resource[]): Refusal 
   return `The resources have multiple resource providers: ${[...ids].join(', ')}`;
 }
 
-/** All resources must be allocated to one role; `allocatedTo` is used for resources without an allocation role. */
+/**
+ * Checks that all resources are allocated to the same role. A resource that has no `allocationInfo` counts as allocated
+ * to the role `allocatedTo`.
+ */
 export function validateSingleRole(resources: ResourceList, allocatedTo?: string): Refusal {
   let role: string | undefined;
   for (const resource of resources ?? []) {
@@ -279,8 +280,8 @@ function isRevocable(lot: Lot): boolean {
 }
 
 /**
- * Whether a port, set item or shared volume occurs in more than one of the `parts`. Addition merges such duplicates, so
- * an overlap makes the sum smaller than the parts counted separately.
+ * Whether a port, set item or shared volume occurs in more than one of the `parts`. Adding resources merges such
+ * duplicates, so it is enough to compare counts: the ports [1-2] and [2-3] are 4 ports separately, but 3 when added.
  */
 export function overlap(parts: readonly Resources[]): boolean {
   const counted = parts.reduce((sum, part) => sum + countUndivided(part), 0);

@@ -61,8 +61,8 @@ function healthCheckType(command: CommandInfo | undefined, http: unknown): 'COMM
 }
 
 /**
- * Validates one task of a LAUNCH. `available` are the remaining resources of the offers, without allocation roles. The
- * task must have passed `completeTask`.
+ * Validates one task of a LAUNCH. `available` is what is left of the accepted offers; their role is given separately,
+ * in `context`. REQUIRES: `task` is a result of `completeTask`.
  */
 export function validateTask(task: TaskInfo, context: TaskContext, available: Resources): Refusal {
   const refusal = validateTaskInfo(task, context) ?? validateTaskExecutor(task, context, available);

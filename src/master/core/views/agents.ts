@@ -116,8 +116,8 @@ function viewTotal(total: Resources, visibility: Visibility): Partial<AgentJson>
 }
 
 /**
- * Returns a function that prints an agent's JSON fields, without braces. The function caches formatted resources, so
- * create a new one for each response.
+ * Returns a function that prints an agent's JSON fields, without braces. Call `agentPrinter` once per response: the
+ * returned function caches the text of resources, as filtered for this viewer.
  */
 export function agentPrinter(state: MasterState, visibility: Visibility): (agent: Agent) => string {
   const printer = (view: (resources: Resources) => Partial<AgentJson>): ((resources: Resources) => string) =>
@@ -140,7 +140,7 @@ function visible(resources: Resources, visibility: Visibility): Resources {
   return resources.filter(({ descriptor: { reservedRole } }) => reservedRole === null || visibility.role(reservedRole));
 }
 
-/** Selects agents; default: all. */
+/** A filter for lists of agents. With no field set, it matches all agents. */
 export interface AgentSearch {
   readonly id?: string | undefined;
   /** A substring of the id or hostname, ignoring case. */

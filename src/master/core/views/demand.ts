@@ -9,8 +9,8 @@ import type { Framework, MasterState } from '../state.js';
 import { seconds } from './json.js';
 
 /**
- * Returns a framework's resource requests (its stated demand), by role. If the requests are in a job queue, `id`
- * selects a single request.
+ * Returns a framework's resource requests, by role. In a role with a job queue, `id` narrows the result to the request
+ * with that id; in other roles, `id` is ignored.
  */
 export function demandOf(
   { allocator, frameworks }: MasterState,
@@ -24,8 +24,9 @@ export function demandOf(
 }
 
 /**
- * Builds the JSON field `demand`, which lists a framework's requests, or only the request named by `label`. The field
- * is omitted if the framework states no demand. Requests in suppressed roles are shown with no waiting tasks.
+ * Builds the JSON field `demand`, which lists a framework's requests; returns `{}` if the framework states no demand.
+ * `label` selects one request by its id, or by a hash if it has no id (`labelOf`). In a role in which the framework has
+ * suppressed offers, requests are shown with `waiting: 0`.
  */
 export function demandFields(
   state: MasterState,

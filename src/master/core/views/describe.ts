@@ -17,8 +17,8 @@ import { hasUpdateUuid, updateUuidOf } from '../tasks/update-uuid.js';
 import { offeredOf, usedOf, usedOnAgent } from '../usage.js';
 
 /**
- * Converts resources to messages that also have Mesos' deprecated fields: `role`, and `reservation` for a dynamic
- * reservation.
+ * Converts resources to messages that have Mesos' deprecated fields next to `reservations`: `role`, and for a dynamic
+ * reservation also `reservation`. A resource with several nested reservations gets neither field.
  */
 export function endpointForm(resources: Resources): Resource[] {
   return resourcesToMessages(resources).map((resource) => {

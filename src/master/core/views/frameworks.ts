@@ -80,7 +80,10 @@ export function frameworkFields(framework: Framework): FrameworkFields {
   };
 }
 
-/** Prints a framework as JSON, in chunks. Its lists of tasks, offers and executors are fixed at call time. */
+/**
+ * Prints a framework as JSON, in chunks. The call fixes which tasks, offers and executors are listed, but their fields
+ * are read later, as each chunk is produced.
+ */
 export function printFramework(
   state: MasterState,
   framework: Framework,

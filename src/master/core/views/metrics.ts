@@ -49,7 +49,7 @@ export function* viewMetrics(state: MasterState, atMs: number): Generator<Metric
 /** Metrics that are cheap for any cluster size, for frequent polling. */
 export function viewQuickMetrics({ counters, allocator }: MasterState): Metrics {
   const metrics = allocator.runTimes();
-  // `counters` leaves out shared resources. That does not affect cpus and memory, since only volumes can be shared.
+  // The sums in `counters` omit shared resources, but are exact for cpus and memory: only volumes can be shared.
   for (const name of ['cpus', 'mem']) {
     amountsInto(metrics, `master/${name}`, name, counters.total.nonRevocable, counters.used.nonRevocable);
   }

@@ -34,24 +34,22 @@ import { disjointOffersOf } from '../offers/offer-table.js';
 
 /** A list field of an operator API message. */
 export interface ViewList {
-  /** Name of the field, and its name in v1 JSON. */
+  /** The field's name in the schema (`completedTasks`). `v1Name` is its name in JSON (`completed_tasks`). */
   readonly name: string;
   readonly v1Name: string;
   readonly size: number;
-  /**
-   * How many items to pass to `describe` at a time. It is 1 for frameworks, because summing their resources is slow.
-   */
+  /** How many items one call of `describe` should convert. It is 1 for frameworks, whose resources are slow to sum. */
   readonly batch: number;
   /** Each item as one chunk of v1 JSON. */
   print(): Pieces;
   /** Converts the items from index `from` up to `to` into messages of the API. */
   describe(from: number, to: number): object[];
   /**
-   * Returns the long lists nested in an item, such as a framework's offers, so that they can be serialized in chunks
-   * too. `inside` is null if items have no such lists.
+   * Returns the long lists within the item at `index`, such as a framework's offers, so that they too can be serialized
+   * in chunks. The field is null if items contain no such lists.
    *
-   * REQUIRES: if `inside` is set, then `batch` must be 1. The nested lists must then also be the item's first protobuf
-   * fields, in order.
+   * REQUIRES, if the field is set: `batch` is 1, and this list's position in `ViewMessage.lists`, counted from 1, is
+   * its protobuf field number.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }

@@ -47,7 +47,7 @@ function viewResources(state: MasterState): OverviewFields['resources'] {
   );
 }
 
-/** Number of agents by state. Each agent is counted once; drained ones are inactive. */
+/** Counts the agents by state, each agent once. An agent that has finished draining counts as `inactive`. */
 function viewAgentCounts({
   agents,
   draining,

@@ -20,8 +20,8 @@ const SHOWN: readonly TaskState[] = [
 ];
 
 /**
- * Counts the tasks of one agent or framework by state. `others` lists the agent's frameworks, or the framework's
- * agents.
+ * Counts the tasks of one agent, or of one framework, by state. For an agent, `others` has the ids of the frameworks
+ * that own these tasks. For a framework, it has the ids of the tasks' agents.
  */
 class Tally {
   /** The number of tasks in each state of `SHOWN`. */

@@ -20,7 +20,10 @@ const LISTS = {
   completed: completedIn,
 } as const;
 
-/** Returns the task with the given id, or all tasks if `id` is undefined. */
+/**
+ * Looks up the task for `id`, or returns all tasks if `id` is undefined. A task that runs several indices of a job
+ * array is returned as its latest index, whose id may differ from `id`.
+ */
 function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task[] {
   if (id === undefined) return Array.from(tasks.values(), runningIndexOf);
   const task = tasks.get(rangeTaskOf(id) ?? id) ?? tasks.get(id);

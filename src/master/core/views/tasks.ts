@@ -81,9 +81,10 @@ interface Keyed {
 const RUN_LENGTH = 4096;
 
 /**
- * Sorts tasks by status time, and returns the first `count` tasks. `status` selects each task's first (0) or last (-1)
- * status. A task with no status counts as the newest. `sign` is 1 for ascending order, -1 for descending. This merge
- * sort yields an empty chunk after each step, so that the caller can pause.
+ * Sorts tasks by the time of a status, and returns the first `count` tasks. This merge sort yields an empty chunk after
+ * each step, so that the caller can pause.
+ * - `sign`: 1 for oldest first, -1 for newest first. A task with no status counts as the newest.
+ * - `status`: 0 to sort by each task's first status, -1 by its last.
  */
 export function* firstOf(
   tasks: readonly Task[],

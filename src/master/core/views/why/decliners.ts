@@ -4,8 +4,8 @@ import type { Framework, MasterState } from '../../state.js';
 import { nameOf, namesText, type TextContext } from './text.js';
 
 /**
- * A framework is reported only if it has declined an offer within this time. A longer gap suggests that its offer
- * filters are blocking new offers, so it delays no other framework.
+ * A framework counts as a decliner only if it has declined an offer within this time. If its last decline is older, its
+ * offer filters probably keep offers away from it, so it delays no other framework.
  */
 const RECENT_MS = 30_000;
 
@@ -22,8 +22,8 @@ export function declinersText(
   const before = state.allocator.precedence(framework.id, role);
   const roles = new Set(before.roles.map((one) => one.role));
   const ids = new Set(before.frameworks.map((one) => one.frameworkId));
-  // A framework without tasks has the smallest share, so it is served before jobs and before frameworks that have
-  // tasks.
+  // Whether `other` gets offers before `framework`. Besides those that the allocator ranks ahead, count a framework
+  // without tasks: it has the smallest share, so it comes before jobs and before frameworks that have tasks.
   const comesFirst = (other: Framework): boolean =>
     ids.has(other.id) ||
     [...other.roles].some((name) => roles.has(name)) ||

@@ -13,7 +13,7 @@ export interface StatedNeed {
   readonly need: Quantities;
   /** Why no agent could run the request's tasks even if the cluster were idle; null if some agent could. */
   readonly impossible: string | null;
-  /** The request that the user has named, if it is waiting. */
+  /** The request that the user asked about; null if the user named none, or if that request is not waiting. */
   readonly named: DemandState | null;
 }
 
@@ -79,8 +79,12 @@ export function isOnlyRequest(
 }
 
 /**
- * Explains that a framework is not waiting, because it has been offered everything that it requested in these roles.
- * `queued` restricts the check to the request with that id. Returns null if the framework is still waiting.
+ * Explains a framework whose stated demand in these roles has all been offered. The text says that it waits for
+ * nothing, or that it has yet to answer its offers. Returns null if a request still waits, or if a role has no stated
+ * demand.
+ *
+ * `queued` is the id of a job's request. If it is set, only that request is checked, and the text may instead name a
+ * task of the job that waits for devices.
  */
 export function demandMet(
   state: MasterState,

@@ -38,7 +38,7 @@ export interface WhyContext {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
-  /** The label of the request to explain. If it is absent, the first waiting request is explained. */
+  /** The request to explain: its id, or a hash if it has no id (`labelOf`). By default, a waiting request is picked. */
   readonly request?: string | undefined;
   /** Restricts the explanation to this role of the framework. If it is absent, all its roles are covered. */
   readonly requestRole?: string | undefined;
@@ -108,9 +108,9 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // A gang can use `near` to require that its agents share the value of an attribute, such as `rack`. Agents without
-  // that attribute would be reported as "excluded by constraints", although the user set no constraint. Prefer the
-  // message in `impossible`, which names the attribute.
+  // A gang with `near: rack` needs agents that share one value of the attribute `rack`. If that cannot be met, prefer
+  // the text in `impossible`, which names the attribute. The usual text would say that constraints exclude the agents
+  // without a `rack`, although the user set no constraint.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
@@ -120,8 +120,8 @@ export function* explainFramework(
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
   const cause = impossible === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
-  // If the agents that meet the constraints are full, report that as the cause, even if the constraints exclude many
-  // more agents.
+  // If the framework may use some agents, do not blame its constraints in the summary. For example, if constraints
+  // exclude 98 agents and the other 2 are full, the summary should name the 2 full agents.
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
@@ -185,8 +185,9 @@ function isNoConstraint({ reason }: Obstacle): boolean {
 }
 
 /**
- * Forecasts when the framework's next task will start. A framework with an unanswered offer gets no forecast. `doubt`
- * says why an estimate would be unreliable, for example because tasks keep failing, and is shown instead of the time.
+ * Forecasts when the framework's next task will start. Returns `{}` if there is no forecast, for example because the
+ * framework has an unanswered offer. `doubt` is a reason to distrust any estimate, such as tasks that keep failing; if
+ * it is set, it is shown instead of a time.
  */
 function* forecastOf(
   { state, nowMs }: WhyContext,
@@ -217,7 +218,11 @@ function* forecastOf(
   return { forecast: forecastJson(forecast, nowMs, doubt ?? delay) };
 }
 
-/** The summary sentence, without the framework's name. Unanswered offers are named before any other obstacle. */
+/**
+ * Builds the summary sentence, without the framework's name. `need` is a text about what the task lacks, such as
+ * `needs 64 cpus:`; if it ends in a colon, the main obstacle is appended. Unanswered offers are named before any other
+ * obstacle.
+ */
 function summaryOf(
   { lastOfferMs, reregisteredMs }: Framework,
   obstacles: readonly Obstacle[],
@@ -240,7 +245,10 @@ function summaryOf(
   return `${isNew ? 'has just subscribed' : `has had no offer since it subscribed ${age} ago`}: ${why}`;
 }
 
-/** Explains why the framework gets no offers even if resources are free, for example because it is disconnected. */
+/**
+ * Explains why the framework would get no offers even if resources were free, for example because it is disconnected.
+ * Returns null if it can get offers.
+ */
 function standstillOf(
   state: MasterState,
   framework: Framework,
@@ -290,9 +298,11 @@ function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quan
 }
 
 /**
- * Reports that no agent has enough of some resource: `needs 64 cpus; the largest free agent has 16`. Total amounts are
- * checked before free amounts. If none of the resource is free, the text is just `needs 64 cpus:`, and the caller
- * appends the reason. Returns null if there is enough of every resource.
+ * Describes a resource of which no single agent has enough for the task; null if there is none. Returns the first text
+ * that applies:
+ * - All agents are too small: `needs 64 cpus; the largest agent has 32`.
+ * - None of the resource is free: `needs 64 cpus:`, to which the caller appends the reason.
+ * - Too little is free: `needs 64 cpus; the largest free agent has 16`.
  */
 function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): string | null {
   for (const most of [mostTotal, mostFree]) {
@@ -308,14 +318,14 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
 }
 
 /**
- * Explains why the framework may not use any of the agents that are large enough for its task, for example
- * `needs 2 gpus: it lacks the capability …`. Returns null if that is not the problem.
+ * Explains the case that some agents are large enough for the task, but the framework may use none of them:
+ * `needs 2 gpus: it lacks the capability …`. Returns null in all other cases.
  */
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));
   const barriers = [...count.barriers];
-  // If some agent is large enough and meets the constraints, the constraints are not the problem. Prefer another
-  // reason.
+  // `isFeasible` means that some agent is large enough and meets the constraints. Something else must rule out that
+  // agent, so prefer a reason other than the constraints.
   const barrier = (isFeasible ? barriers.find(isNoConstraint) : undefined) ?? barriers[0];
   if (missing === undefined || barrier === undefined) return null;
   return `needs ${amountText(...missing)}: ${obstacleText(barrier, texts)}`;

@@ -23,7 +23,7 @@ export interface WhyQuery {
   readonly role: string | null;
 }
 
-/** The maximum length of two lists: the matches for an ambiguous name, and the frameworks of a role. */
+/** The most items to show when listing the matches for an ambiguous name, or the frameworks or subroles of a role. */
 const MAX_LISTED = 10;
 
 /** Prints the explanation as JSON. Yields empty chunks while working, so the caller can pause. Throws MeteError. */
@@ -131,7 +131,7 @@ function* explainRole(context: WhyContext, text: string): Generator<'', Explanat
   return { ...own, summary, role, frameworks: list };
 }
 
-/** Frameworks that want offers come first. */
+/** A sort key: 0 if the framework wants offers in this role, so that it is listed first; otherwise 1. */
 function rankIn(role: string, { active, suppressedRoles }: Framework): number {
   return active && !suppressedRoles.has(role) ? 0 : 1;
 }

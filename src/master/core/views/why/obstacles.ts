@@ -36,14 +36,15 @@ export interface Obstacle {
   /** For the reason `offered`: the frameworks that hold the offers. */
   readonly others: Set<Framework>;
   /**
-   * The earliest and latest relevant time among the affected agents. Depending on the reason, that is when an offer
-   * filter expires, or when an unanswered offer was made.
+   * `firstMs` and `lastMs` are the earliest and latest of these times on the affected agents; null if there are none:
+   * - for the reasons `offered` and `unanswered`, when the offers were made;
+   * - for `refused`, when the offer filters expire.
    */
   firstMs: number | null;
   lastMs: number | null;
 }
 
-/** An agent with free resources that the framework might use. */
+/** A candidate for the list of agents whose free resources come nearest to what the framework needs. */
 export interface NearAgent {
   readonly agent: Agent;
   readonly verdict: WaitVerdict;
@@ -65,8 +66,8 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
 ]);
 
 /**
- * These reasons all mean that an agent has too few free resources. If the agent has unanswered offers, the explanation
- * blames the offers instead.
+ * The allocator's reasons that mean that an agent has too few free resources. If the agent has outstanding offers, the
+ * missing resources may be in those offers, so `reasonFor` reports `offered` or `unanswered` instead.
  */
 const TOO_LITTLE: ReadonlySet<WaitReason> = new Set<WaitReason>(['used', 'minimum', 'demand', 'reserved']);
 
@@ -77,8 +78,8 @@ export class ObstacleCount {
   private readonly byKey = new Map<string, Obstacle>();
   private near: NearAgent[] = [];
   /**
-   * The largest free and total amounts of each resource on a single agent, in thousandths. Agents that the framework
-   * may not use are ignored.
+   * For each resource, the most that any one agent has free (`mostFree`) or in total (`mostTotal`), in thousandths.
+   * Agents that the framework may not use are ignored.
    */
   readonly mostFree = new Map<string, number>();
   readonly mostTotal = new Map<string, number>();

@@ -30,9 +30,9 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
 }
 
 /**
- * Explains why another framework's offers still block resources after `EXCLUSIVE_MS`: a framework may gather offers
- * until it has its fair share. `sinceMs` is the time of the oldest offer. Returns null if that offer is still recent,
- * or if no framework is gathering.
+ * Explains why offers to another framework have stayed exclusive for longer than the usual `EXCLUSIVE_MS`: that
+ * framework may be gathering resources, up to its fair share. `sinceMs` is when the oldest of these offers was made.
+ * Returns null if that offer is no older than `EXCLUSIVE_MS`, or if no framework is gathering.
  */
 export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: number): string | null {
   if (optimistic.gathered.size === 0 || nowMs - sinceMs <= EXCLUSIVE_MS) return null;
@@ -40,8 +40,9 @@ export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: nu
 }
 
 /**
- * Explains why a framework must wait for a declined agent even without an offer filter: the master offers the agent to
- * other frameworks first. Also mentions any rate limit on the framework's offers.
+ * Explains a wait that is due to rotation: the framework has declined an agent without asking for an offer filter, but
+ * the master still offers that agent to other frameworks first. The texts of `pacing`, if any, are appended. Returns an
+ * empty list if rotation is not the cause.
  */
 export function skipReasons({ offerHistory, recipients }: Framework, pacing: Pacing | null): ReasonJson[] {
   if (offerHistory.refuseMs !== 0 || [...recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];

@@ -107,8 +107,9 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
 }
 
 /**
- * Names the running work that blocks the job and has no time limit. Short jobs may borrow resources that are kept free
- * for other jobs, so this also suggests declaring a duration if that would help.
+ * Returns up to two notes for a waiting job:
+ * - which running work is in its way and has no time limit;
+ * - that declaring a short duration would let it borrow resources that are claimed for another request.
  */
 function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
   const { agents, allocator } = context.state;

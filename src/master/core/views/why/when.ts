@@ -55,7 +55,10 @@ function needText(need: Quantities): string {
   return [...need].map(([name, milli]) => `${fromMilli(milli)} ${name}`).join(', ');
 }
 
-/** The text that says which task size the forecast assumes; empty if the framework has stated its demand. */
+/**
+ * A suffix that names the task size which the forecast has assumed, such as `, for a task like its latest (2 cpus)`.
+ * Empty if there is no assumption to report, for example because the framework has stated its demand.
+ */
 function assumption({ type, source, needs }: Forecast): string {
   if (type === 'unknown' || type === 'gang') return '';
   const need = needText(needs[0]!);
@@ -64,7 +67,8 @@ function assumption({ type, source, needs }: Forecast): string {
 }
 
 /**
- * Builds the field `forecast` of an explanation. If `doubt` is set, it is shown as the reason why there is no estimate.
+ * Builds the field `forecast` of an explanation. `doubt` is a reason to distrust the forecast. If it is set, the text
+ * is `no estimate: <doubt>`, unless the forecast is "never".
  */
 export function forecastJson(forecast: Forecast, nowMs: number, doubt: string | null): ForecastJson {
   const about = { needs: forecast.needs.map((need) => quantitiesToRecord(need)), needs_source: forecast.source };
