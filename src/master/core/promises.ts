@@ -17,8 +17,8 @@ const MAX_CHARACTERS = 500_000;
 export const NO_PROMISES = JSON.stringify([]);
 
 /**
- * Restores the promised start times of jobs after a failover. A promise relies on particular agents, so it is kept
- * while they reregister, but no longer than the total ping timeout.
+ * Restores the promised start times of jobs after a failover. The scheduler waits for the agents on which these jobs
+ * are to start, but only for the total ping timeout or the reregistration timeout, whichever is shorter.
  */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;

@@ -69,7 +69,7 @@ function missingCapabilities({ minimumCapabilities }: Registry): string[] {
   return [...minimumCapabilities].filter((name) => !present.has(name));
 }
 
-/** Stores the configured weights in an empty registry. */
+/** Stores the role weights from the master's configuration. Called only if the registry has no weights yet. */
 function storeWeights(state: MasterState, effects: MasterEffect[]): void {
   const weights = [...state.weights].map(([role, weight]) => ({ role, weight }));
   if (weights.length === 0) return;

@@ -4,7 +4,7 @@ import type { Continuation } from './continuation.js';
 import type { MasterEffect } from './events.js';
 import type { MasterState } from './state.js';
 
-/** Writes an operation to the registry; `continuation` is performed after that. */
+/** Starts a write to the registry. `continuation` says what the master must do once the write has finished. */
 export function storeInRegistry(
   state: MasterState,
   operation: RegistryOperation,

@@ -33,8 +33,9 @@ function addAmount(amounts: Map<string, number>, name: string, milli: number): v
 }
 
 /**
- * Returns the sums with the shared volumes added. Each volume counts once, even if many tasks use it. `all` must return
- * all resources that were summed; it is called only if there are shared volumes.
+ * Returns `sums` plus the sizes of the shared volumes, which `Sums` normally leaves out. Each volume counts once, even
+ * if many tasks use it. To find the volumes, it calls `all`, which must return every resource that was added to `sums`.
+ * Without shared volumes, `all` is not called.
  */
 export function withShared(sums: Sums, all: () => Resources): Sums {
   if (sums.shared === 0) return sums;

@@ -63,7 +63,10 @@ export function drop(
   warn(effects, `dropping ${call}`, { framework: framework.id, reason });
 }
 
-/** Schedules an allocation for released resources (see `reofferIntervalMs`). */
+/**
+ * Notes that resources were released on the agent. If `reofferIntervalMs` is set, also schedules an extra allocation
+ * run to offer them, at least that long after the previous run.
+ */
 export function reoffer(state: MasterState, agentId: AgentId): void {
   noteFreed(state, agentId);
 

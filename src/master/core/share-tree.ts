@@ -1,7 +1,7 @@
 /**
  * A mutable copy of the role tree, for forecasts and preemption. It tracks the resources that each node holds, and
- * checks the quotas of top-level roles. To order two clients, it compares the shares of their branches just below their
- * common ancestor.
+ * checks the quotas of top-level roles. Two clients are ordered by the shares of the nodes at which their paths split:
+ * for clients in `eng/ads/eu` and `eng/web`, the tree compares `eng/ads` with `eng/web`.
  */
 import { compareSiblings, dominantShare, weightedShare } from '../../allocator/engine/share-order.js';
 import { ancestors, topLevelRole } from '../../resources/role-name.js';
@@ -61,7 +61,8 @@ export class ShareTree {
   }
 
   /**
-   * The nodes on the path to a role's frameworks. For the role `eng/ads`, these are `eng`, `eng/ads` and `eng/ads/.`.
+   * The nodes from the top-level role down to a role's frameworks. For `eng/ads`, these are `eng`, `eng/ads` and
+   * `eng/ads/.`. The last is a virtual node that separates the role's own frameworks from its child roles.
    */
   pathOf(role: string): readonly number[] {
     const path = [...ancestors(role).reverse(), role, ownNodeOf(role)].map((name) => this.nodeOf(name));
@@ -103,7 +104,7 @@ export class ShareTree {
     return Float64Array.from(this.held);
   }
 
-  /** Adds or removes the resources of tasks. */
+  /** Adds `amounts` to the entries of `held` for a leaf and all its ancestors, or subtracts them if `sign` is -1. */
   move(held: HeldByNode | number[], leaf: number, amounts: ArrayLike<number>, sign: number): void {
     const { length } = this.kinds;
     for (const node of this.paths[leaf]!) {
@@ -169,7 +170,10 @@ export class ShareTree {
   }
 }
 
-/** The name of the virtual node that holds a role's own frameworks. For example, `eng/.` competes with `eng/ads`. */
+/**
+ * The name of the virtual child node that holds a role's own frameworks. For example, the frameworks directly in `eng`
+ * form the node `eng/.`, which competes for resources with child roles such as `eng/ads`.
+ */
 function ownNodeOf(role: string): string {
   return `${role}/.`;
 }

@@ -1,9 +1,10 @@
 /**
- * The master's state: frameworks, agents, tasks, executors and offers. The records refer to each other. Only one module
- * changes each kind of reference (tasks/tasks.ts those of tasks, and so on), so that both directions stay consistent.
+ * The master's state: frameworks, agents, tasks, executors and offers. The records point to each other, for example a
+ * task to its agent and the agent to its tasks. To keep both directions consistent, only one module changes each kind
+ * of reference. For tasks, that module is tasks/tasks.ts.
  *
- * Frameworks and agents are connected while they have a `link`, and active while they can get offers or be offered. A
- * task is in `framework.tasks` and `agent.tasks` until its terminal status is acknowledged.
+ * A framework or agent is connected while it has a `link`. An active framework can get offers, and an active agent can
+ * be offered. A task is in `framework.tasks` and `agent.tasks` until its terminal status is acknowledged.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { OfferRows, PlannedOffer } from '../../allocator/model.js';
@@ -69,8 +70,8 @@ export interface Framework {
   /** When the framework was removed; null until then. */
   unregisteredMs: number | null;
   /**
-   * Whether the framework is known only from completed tasks that agents have reported. It is then listed as completed,
-   * but may still subscribe.
+   * Whether the master only assumes that the framework has completed, because all it knows of the framework are ended
+   * tasks that agents have reported. Unlike a framework that was really removed, it may still subscribe.
    */
   isPresumedCompleted: boolean;
   /** The framework's tasks by id. No id is in both `tasks` and `unreachableTasks`. */
@@ -124,13 +125,13 @@ export interface Agent {
   /** Dynamic reservations and persistent volumes. */
   checkpointed: Resources;
   resourceVersion: string | undefined;
-  /** The Unix users under which this agent runs tasks that would otherwise run as root, in order of preference. */
+  /** The Unix users that this agent substitutes for root as a task's default user, in order of preference. */
   defaultUsers: readonly string[];
   /** Whether the agent's disk is nearly full. The agent is then not offered. */
   hasDiskPressure: boolean;
   /**
-   * Whether the agent was sent DRAIN. It then rejects new tasks until all its current tasks have ended, even if the
-   * drain is cancelled.
+   * Whether the agent rejects new tasks because it was sent DRAIN. Even if the drain is cancelled, the agent keeps
+   * rejecting them until all its current tasks have ended.
    */
   rejectsTasks: boolean;
   /**
@@ -162,9 +163,9 @@ export interface Agent {
 }
 
 /**
- * An offer operation whose status is reported to the framework, which requests this by giving the operation an id.
- * `Framework.operations` and `Agent.operations` either both list it, or neither does. Only operations/feedback.ts
- * changes those maps.
+ * An operation on offered resources, such as RESERVE, for which the framework gets status updates. A framework asks for
+ * these updates by giving the operation an id. `Framework.operations` and `Agent.operations` either both list the
+ * operation, or neither does. Only operations/feedback.ts changes those maps.
  */
 export interface FeedbackOperation {
   readonly id: OperationId;
@@ -196,8 +197,9 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The table in which the allocator returned this offer, along with the other offers of the same allocation run. The
-   * master uses the table to hand back declined offers in bulk. Null if the master has trimmed the offer.
+   * The table of all offers from the allocation run that produced this offer. The master uses it to return declined
+   * offers to the allocator in bulk. Null if the master has offered fewer resources than the table lists for this
+   * offer.
    */
   readonly rows: OfferRows | null;
   /** The offer's index in `rows`. */
@@ -212,7 +214,10 @@ export interface Offer {
   isOptimistic: boolean;
   /** The gang to which the offer belongs; null if it can be accepted alone. */
   readonly gang: Gang | null;
-  /** Set if the offer comes from the scheduler, which places jobs and any requests that specify a duration. */
+  /**
+   * The request that the offer serves, and when its tasks should end. Set only on offers for work that the scheduler
+   * places: jobs, and requests with a duration.
+   */
   readonly planned?: PlannedOffer | undefined;
 }
 
@@ -232,8 +237,8 @@ export interface InverseOffer {
   readonly unavailability: UnavailabilityMessage;
   readonly madeMs: number;
   /**
-   * Set if this inverse offer announces a preemption rather than maintenance. The master tracks such notices itself,
-   * since the allocator knows only about maintenance.
+   * The details of a preemption notice: the victims' resources, and whether the framework has accepted the notice.
+   * Absent if the inverse offer is for maintenance. The allocator tracks only maintenance, so notices are tracked here.
    */
   readonly notice?: { readonly resources: Resources; isAccepted: boolean };
 }
@@ -262,23 +267,26 @@ export interface Task extends Listed<Task>, UpdateUuid {
   /** When the task was launched. */
   startedMs: number;
   /**
-   * When the task released its resources; null until then. Starting with 0 would be slower: V8 would store the field as
-   * a small integer, and would have to convert all task objects once a timestamp is assigned.
+   * When the task released its resources; null until then. The placeholder is null rather than 0 for speed: with 0, V8
+   * would store the field as a small integer, and would have to convert all task objects once a timestamp is assigned.
    */
   endedMs: number | null;
   /**
-   * The launch time by the clock of the master that launched the task. Set only if the task belongs to a job, and this
-   * master learned of it from an agent, for example after a failover. In that case `startedMs` comes from the agent's
-   * clock, so it cannot be compared with the job's timestamps.
+   * When a job's task was launched, by a master's clock, so that the time can be compared with the job's timestamps.
+   * Usually null, because `startedMs` serves that purpose. It is needed if this master learned of the task from an
+   * agent, for example after a failover, since `startedMs` then comes from the agent's clock.
    */
   launchedMs: number | null;
-  /** How this master learned of the task. Set to null once the task has been passed to the history. */
+  /** How this master learned of the task. Null once the ended task is queued for the task history (`endedTasks`). */
   origin: TaskOrigin | null;
   /** The latest known state; the framework may not have received it yet. */
   state: TaskState;
   /** The task's status for each change of state. Beyond a limit, the oldest are dropped. */
   statuses: readonly RecordedStatus[];
-  /** The state in the last status update that was forwarded to the framework, if that update must be acknowledged. */
+  /**
+   * The state in the latest status update for the framework, which may lag behind `state`; null if no update is
+   * recorded. Only updates that need an acknowledgement, or that report the task's start, are recorded.
+   */
   updateState: TaskState | null;
   /** Set once a kill is requested, so that the master can resend the kill if the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string; readonly isOfDrain?: boolean } | null;
@@ -307,8 +315,8 @@ export interface Reports {
   /** The completed tasks that agents have sent, waiting to be added to their frameworks' `completedTasks`. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
   /**
-   * The completed job tasks that agents have reported. They are kept until the job controllers fetch them. Null unless
-   * the registry was restored from a backup.
+   * The completed tasks of jobs that agents have reported, kept until the job controllers fetch them. They are
+   * collected only after the registry was restored from a backup; otherwise this is null.
    */
   ofJobs: Task[] | null;
   isTimerSet: boolean;
@@ -368,8 +376,8 @@ export interface MasterState {
   readonly removedFrameworkIds: Set<FrameworkId>;
   /**
    * The registered agents. An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and
-   * `goneAgents`. The registry matches these maps unless a write is pending. Its admitted agents are those in `agents`
-   * and `recoveredAgents`.
+   * `goneAgents`. Unless a write is pending, the registry lists the same agents, except that it has a single list of
+   * admitted agents for both `agents` and `recoveredAgents`.
    */
   readonly agents: Map<AgentId, Agent>;
   /** Agents by hostname and port. */
@@ -429,7 +437,10 @@ export interface MasterState {
   readonly stores: Map<number, Continuation>;
   /** All unanswered offers that are exclusive (no other framework can take their resources), oldest first. */
   readonly offers: Map<OfferId, Offer>;
-  /** The frameworks that hold exclusive offers without having asked for them (see `Offer.isForDemand`). */
+  /**
+   * The frameworks that hold an exclusive offer that they did not ask for (`Offer.isForDemand` is false). A framework
+   * stays in the set until it holds no exclusive offer at all.
+   */
   readonly offered: Set<Framework>;
   readonly optimistic: OptimisticState<Agent, Framework, Offer>;
   readonly inverseOffers: Map<OfferId, InverseOffer>;
@@ -451,8 +462,8 @@ export interface MasterState {
   /** When the roles' historical resource usage was last written to the registry. */
   usagesStoredMs: number;
   /**
-   * The master saves the promised start times of waiting jobs in the registry. `storedJson` is the last value written,
-   * and `nextMs` is the earliest time of the next write.
+   * The state of saving jobs' promised start times to the registry (promises.ts). `storedJson` is the last value
+   * written, and `nextMs` is the earliest time of the next write.
    */
   readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
   /** When an extra allocation run will offer newly released resources; Infinity if no such run is scheduled. */

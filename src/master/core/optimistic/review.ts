@@ -71,8 +71,9 @@ function makeOptimistic(state: MasterState, offer: Offer): void {
 }
 
 /**
- * Retries waiting ACCEPT calls, and rescinds optimistic offers that no longer fit. Call it after each event that the
- * core handles. `handle` runs the calls that were queued behind an ACCEPT.
+ * Retries the ACCEPT calls that wait because their resources are also in other frameworks' exclusive offers. Also
+ * rescinds the optimistic offers whose resources were taken, or that now exceed quota. Call it after each event that
+ * the core handles. `handle` runs a framework's later calls, such as a KILL, that had to wait for its ACCEPT.
  */
 export function settleOptimistic(state: MasterState, handle: CallHandler, effects: MasterEffect[]): void {
   const { optimistic } = state;

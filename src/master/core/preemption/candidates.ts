@@ -40,8 +40,9 @@ export interface Candidate extends Victim {
    */
   readonly victimClass: number;
   /**
-   * The work that killing this victim would waste. Unlike `cost`, it includes only work done before the preemptor's
-   * role became starved. `Entitlement.maxCost` limits this value, not `cost`.
+   * The work that killing this victim would waste, counting only what was done before the preemptor's role became
+   * starved of its fair share. `Entitlement.maxCost` limits this value. Victims are ranked by `cost`, which counts the
+   * later work too.
    */
   readonly earlierCost: number;
   /** The resources that the preemptor could use if this victim ended, by agent. */
@@ -53,7 +54,7 @@ export interface Site {
   readonly agent: Agent;
   /** The resources that the preemptor can get without killing a task, including by rescinding offers. */
   readonly spare: Resources;
-  /** The resources that the victims of earlier preemptions will release beyond what those preemptions need. */
+  /** The resources that earlier preemptions will free on the agent, but do not need for their own preemptors. */
   readonly surplus: Resources;
   /** The amounts that the preemptor can get without new victims: `spare` plus `surplus`. */
   readonly free: Vector;
@@ -73,8 +74,8 @@ export interface Site {
 }
 
 /**
- * The running tasks of a gang, which can only be preempted together. `made` caches their `Candidate`, and is null if
- * any task is protected.
+ * The running tasks of a gang, which can only be preempted together. `made` caches the `Candidate` for the whole gang:
+ * it is undefined until computed, and null if any of the tasks may not be preempted.
  */
 interface Gang {
   readonly tasks: Task[];
@@ -151,7 +152,7 @@ export class Candidates {
     const { entitlement, view, restricted } = this;
     const needOf = (tasks: number): Vector => this.needOn(agent, tasks);
 
-    // If a gang may span only a few agents, each must fit several tasks: 8 tasks on at most 2 agents need 4 on each.
+    // Find the least that the agent must fit: usually one task, but 4 tasks for a gang of 8 on at most 2 agents.
     const need = needOf(Math.max(1, Math.ceil(entitlement.tasks / view.sizes.agents.max)));
     this.search.work++;
     if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;
@@ -180,9 +181,9 @@ export class Candidates {
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
-    // If a waiting task already fits on this agent, the allocator is holding the resources back on purpose, for example
-    // for another request. Preempting cannot help then. Gangs are the exception, since all their tasks must fit at
-    // once.
+    // Skip the agent if a waiting task already fits into its free resources. The allocator must be holding them back on
+    // purpose, for example for another request, so preempting would not help. This does not apply to a gang, which may
+    // be waiting because its other tasks do not fit.
     const isWithheld =
       entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
@@ -282,9 +283,9 @@ export class Candidates {
     if (runtimeMs < leastMs) return 'too young';
     if (runtimeMs < respiteMs(preemption, task)) return 'just restarted';
 
-    // Shortly after a failover, do not preempt a gang: some of its tasks may be on agents that have not reregistered,
-    // where they cannot be killed. The gang of a job may still be preempted, because the job controller stops such
-    // tasks later.
+    // After a failover, a gang may have tasks on agents that have not reregistered yet. The master could kill only part
+    // of such a gang, so the gang is protected. Gangs of jobs need no protection, because the job controller stops
+    // their remaining tasks later.
     const mayBeIncomplete = state.recoveredAgents.size > 0 && task.startedMs < state.electedMs!;
     return mayBeIncomplete && !task.framework.usesQueue && gangOf(task) !== undefined ? 'agents awaited' : null;
   }

@@ -37,8 +37,8 @@ interface Suited {
 }
 
 /**
- * A victim search stops once it has found this many agents on which preempting would help. For a large request, the
- * limit is instead twice its number of tasks.
+ * A victim search stops once it has found this many agents on which preempting would help, or two such agents for each
+ * waiting task, whichever is more.
  */
 const MAX_SITES = 250;
 
@@ -64,14 +64,15 @@ export function decide(
   // to free the whole amount of each resource that quota restricts.
   const restricted = restrictedBy(search, entitlement);
   const second = restricted.size === 0 ? first : decideWith(search, entitlement, view, { cursor }, restricted);
-  // Report the more informative result. A search that found victims says more than one that did not.
+  // If both searches failed, prefer the reason of the second if it got as far as selecting victims, or if the first has
+  // only the generic reason `no victims`.
   const hasVictims = typeof second !== 'string' || second === 'too costly' || second === 'not offered';
   return hasVictims || first === 'no victims' ? second : first;
 }
 
 /**
- * The names of the requested resources that quota restricts: the preemptor's role has a limit on them, or another role
- * has a guarantee.
+ * The names of the requested resources, such as cpus, that quota may deny to the preemptor even if they are free. This
+ * applies to a resource if the preemptor's top-level role has a limit on it, or another role has a guarantee for it.
  */
 function restrictedBy({ state }: Search, { role, request }: Entitlement): Set<string> {
   const own = topLevelRole(role);
@@ -128,11 +129,12 @@ function lackOf({ protections }: Candidates): Obstacle {
 }
 
 /**
- * Yields the agents that suit the request, starting where the last victim search stopped. If the tasks must stay within
- * a group of agents, such as a rack (`near`), the agents are yielded group by group.
+ * Yields the agents that suit the request, starting where the last victim search stopped. If the request uses `near` to
+ * keep its tasks together, for example in one rack, the agents are yielded rack by rack.
  *
- * Without `near`, promising agents come first, because the caller may stop early. An agent is promising if a former
- * victim there still has its preemption notice, or if earlier preemptions will leave enough resources there for a task.
+ * The caller may stop early, so without `near`, two kinds of promising agents come first:
+ * - agents with a task that has a preemption notice, but that no running preemption needs as a victim any more;
+ * - agents on which the running preemptions will leave enough resources over for a waiting task.
  */
 function* suitable(
   search: Search,
@@ -168,9 +170,9 @@ function* suitable(
 }
 
 /**
- * Collects the agents on which preempting would help, up to a work limit. If the request must stay within a group of
- * agents, such as a rack, the result has one list for each group. For a gang, the search may exceed the limit to find
- * enough agents in the current group.
+ * Collects the agents on which preempting would help, until `MAX_SITES` or `MAX_WORK` stops the search. Returns a
+ * single list or, for a request with e.g. `near: 'rack'`, one list per rack. A gang needs all its agents at once, so
+ * its search may go past these limits to fill the current list.
  */
 function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suited>, candidates: Candidates): Site[][] {
   const { gang = false, near } = entitlement.request;

@@ -17,8 +17,8 @@ import { isLive, lostMs, noteProgress, sumOf } from './task-facts.js';
 import { preemptedText } from './text.js';
 
 /**
- * Sends each framework an inverse offer for the resources of its victims on each agent. A victim that has a notice
- * from an earlier preemption keeps its deadline.
+ * Announces the kills to the victims' frameworks, with one inverse offer per framework and agent. A victim that already
+ * has a notice from an earlier preemption gets no new one, and keeps the deadline of the old one.
  */
 export function giveNotice(
   state: MasterState,
@@ -72,7 +72,10 @@ export function unusedNotices({ noticed, running, endings }: PreemptionState): T
   return [...noticed].filter((task) => !needed.has(task) && endings.get(task)!.killedMs === null);
 }
 
-/** Withdraws the notices of these tasks. A task that its framework is already killing still counts as preempted. */
+/**
+ * Withdraws the preemption notices of these tasks. If a task is already being killed, its entry in `endings` is kept,
+ * so that its final status can still report the preemption.
+ */
 export function spare({ endings, noticed }: PreemptionState, tasks: readonly Task[]): void {
   for (const task of tasks) {
     noticed.delete(task);
@@ -102,7 +105,8 @@ export function killVictim(
 ): void {
   const ending = own.endings.get(task);
   if (ending === undefined || !isLive(task)) return;
-  // A kill that the framework has requested counts as a preemption only if the framework accepted the notice.
+  // Leave the task alone if it is already being killed for another reason. If its framework has accepted the notice,
+  // though, the framework's own kill counts as part of the preemption.
   if (task.kill !== null && !isPreempted(task, ending)) return;
   ending.cause = cause;
   ending.killedMs = state.nowMs;

@@ -59,12 +59,12 @@ export function priorityEntitlement(preemptor: ClientName, request: WaitingReque
   };
 }
 
-/** Whether a guarantee protects these resources: their role consumes no more than it is guaranteed. */
+/** Whether a quota guarantee protects a task with these resources, because the task's role is within its guarantee. */
 function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boolean {
   const below = ledger.belowGuarantee(role);
   if (below.size === 0) return false;
-  // Normally only the task's unreserved, non-revocable resources are compared with the guarantee. If it has none, use
-  // all its resources, since reservations count towards the guarantee too.
+  // Find out which resources, such as cpus, the task uses, and check only the guarantees for those. Look at its
+  // unreserved, non-revocable resources. If it has none, look at all, since reservations count towards a guarantee too.
   const used = governed(resources).size > 0 ? governed(resources) : resources.scalarQuantities();
   const guaranteed = [...below].filter(([name]) => used.has(name));
   return guaranteed.length > 0 && guaranteed.every(([, milli]) => milli >= 0);
@@ -90,8 +90,8 @@ export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request:
 }
 
 /**
- * How many of the request's tasks must start for the role to reach `part` times its fair share. The count is capped so
- * that the role does not exceed its full fair share.
+ * How many of the request's tasks the role (`node`) may start by fair-share preemption. With `part` = 0.5, tasks are
+ * added until the role has half of its fair share, or until the next task would take it above its full fair share.
  */
 function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
@@ -105,12 +105,13 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * Decides whether a role may preempt to get its fair share, and which tasks may be victims. With `part` = 0.5, a role
- * may preempt if it holds less than half of its fair share. A victim's role must be above its own fair share, and must
- * keep at least half of that share. For nested roles, these rules apply at every level below the common ancestor.
+ * Preemption by fair share. Returns null if the role may not preempt. With `part` = 0.5, the rules are:
+ * - The preemptor's role must hold less than half of its fair share.
+ * - A victim's role must hold more than its fair share before the kill, and at least half of it afterwards.
+ * - So that large tasks can be victims too, the victim's role may drop below half, provided that its weighted share
+ *   ends up no smaller than that of the preemptor's role.
  *
- * There is one exception, for large tasks. The victim's role may drop below half if it still ends up with at least the
- * same weighted share as the preemptor's role.
+ * For nested roles, the first two rules apply at every level below the common ancestor of the two roles.
  */
 export function shareEntitlement(
   ledger: Ledger,

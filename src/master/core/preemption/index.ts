@@ -10,12 +10,13 @@ import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
 import { runStage } from './stage.js';
 
-/** If a check hits its work limit while it is still finding victims, the next check follows after this delay. */
+/** The delay until the next preemption check, if the last one started preemptions but stopped at its work limit. */
 const CONTINUE_MS = 100;
 
 /**
- * Offers each preemptor the resources that its victims have released, and then runs a normal allocation. Also records
- * each new offer's priority, which comes from the request that the offer serves.
+ * Offers each preemptor the resources that its victims have released, and then runs a normal allocation. For each new
+ * offer, records the priority of the request that the offer serves. Tasks launched on the offer get that priority by
+ * default.
  */
 export function allocateWithPreemption(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   if (own.running.size > 0) serveRooms(state, own, effects);

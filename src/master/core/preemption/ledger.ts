@@ -10,13 +10,13 @@ import { ShareTree } from '../share-tree.js';
 import type { MasterState } from '../state.js';
 import type { Outlook } from './outlook.js';
 
-/** A node of the tree of shares, with its fair share. */
+/** A node of the role tree (`ShareTree`), with its demand and its fair share. */
 export interface ShareNode {
   readonly id: number;
   readonly children: ShareNode[];
   /** The node's total demand: the resources that it holds plus those that it waits for. */
   wanted: Quantities;
-  /** The node's fair dominant share under weighted max-min fairness. */
+  /** The dominant share that the node deserves: siblings share by weight, but none gets more than it wants. */
   fair: number;
 }
 

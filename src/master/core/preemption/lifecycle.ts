@@ -101,8 +101,9 @@ export function serveRooms(state: MasterState, own: PreemptionState, effects: Ma
 }
 
 /**
- * Whether the preemption is stuck: its resources are ready but could not be offered, for example because quota has
- * changed. They are ready once they are fully collected on one agent or, for a gang, on all agents.
+ * Whether the preemption is stuck, because resources that it has fully collected could not be offered, for example
+ * after a quota change. Called after `offerRooms`, so a complete room that is still here was refused. A gang gets no
+ * offer until all its rooms are complete, so it is stuck only then.
  */
 function isRefused({ cause, rooms }: Preemption): boolean {
   return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
@@ -126,9 +127,10 @@ function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number)
 }
 
 /**
- * Cancels the preemptions that cannot succeed, and drops victims that are no longer needed. A dropped victim keeps its
- * notice for now, so that another preemption can kill the task without a new notice period. REQUIRES: `serveRooms` has
- * just run.
+ * Cancels the preemptions that cannot succeed, and takes tasks off the victim lists if their resources are no longer
+ * needed. Such a task keeps its notice for now, so that another preemption can kill it without a new notice period.
+ * Returns the outlook for the remaining preemptions.
+ * REQUIRES: `serveRooms` has just run.
  */
 export function reviewPreemptions(state: MasterState, own: PreemptionState, effects: MasterEffect[]): Outlook {
   const killedMsOf = (task: Task): number => own.endings.get(task)!.killedMs ?? Infinity;
@@ -172,8 +174,8 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
     covered.set(shortage.key, before + tasksOf(preemption));
     if (isKilled || deadlineMs > state.nowMs) continue;
 
-    // The kill message names the job for which a victim is preempted. Look the names up again, because the jobs that
-    // were waiting when the notice was sent may have started since.
+    // Each kill message names the waiting job that benefits. Look up which jobs are waiting now: the job for which the
+    // preemption began may have started elsewhere, leaving the resources to another job with equal tasks.
     const names = namesOfTasks(state, own, preemption, before + tasksOf(preemption)).slice(before);
     preemption.isKilled = true;
     victims.forEach(({ tasks }, at) => {

@@ -22,9 +22,11 @@ export interface MasterRecords {
 export type Trigger = 'quota' | 'share' | 'priority';
 
 /**
- * Why a search for victims has failed. Killing all possible victims would not free enough (`no victims`), or would
- * waste too much work (`too costly`). Or the allocator would not offer the freed resources to the preemptor
- * (`not offered`), or the possible victims are protected.
+ * Why a search for victims has failed:
+ * - `no victims`: killing all possible victims would not free enough.
+ * - `too costly`: the victims would lose more work than the setting `maxLoss` allows.
+ * - `not offered`: in a trial allocation, the preemptor did not get the freed resources.
+ * - a `Protection`: there are too few victims, and other tasks are exempt for this reason.
  */
 export type Obstacle = 'no victims' | 'too costly' | 'not offered' | Protection;
 
@@ -43,7 +45,10 @@ export interface Cause<M extends MasterRecords> extends ClientName {
 /** Tasks that end together: one task, a task group or a gang. */
 export interface Victim<M extends MasterRecords> {
   readonly tasks: readonly M['task'][];
-  /** The work that would be lost, including that of earlier preempted runs, as dominant share × milliseconds. */
+  /**
+   * The work that killing the tasks would waste, as dominant share × milliseconds. For example, 1% of the cluster for
+   * 60,000 ms costs 600. Includes the work that earlier runs of these tasks lost to preemption.
+   */
   readonly cost: number;
 }
 
@@ -60,8 +65,8 @@ export interface Room<M extends MasterRecords> {
   /** The victims that must exit before these resources are free. Some may be victims of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * The free resources that the preemptor may take in addition to those that its victims release. Null means no
-   * restriction. Set only if quota or a required GPU model puts some free resources off limits.
+   * The part of the agent's free resources that the preemptor may take, if quota or a required GPU model rules out the
+   * rest; otherwise null. The resources that its victims release are always allowed, too.
    */
   readonly allowed: Resources | null;
 }
@@ -106,7 +111,7 @@ export interface Ending<M extends MasterRecords> {
   message: string | null;
 }
 
-/** What the next run of a preempted task inherits. */
+/** The history of a preempted task: who has preempted it, and how much run time it lost. Its relaunch inherits both. */
 export interface Inheritance {
   readonly name: string;
   readonly role: string;
@@ -114,8 +119,8 @@ export interface Inheritance {
   readonly preemptors: readonly string[];
   readonly lostMs: number;
   /**
-   * Whether a new task with the same size but a different name has already inherited this record. Such a match is only
-   * a guess, so the record is kept in case a task with the right name follows.
+   * Whether this record was already given to a new task that has the same resources, but a different name. That task
+   * may not be the real relaunch, so the record is kept for a later task whose name matches.
    */
   isShared: boolean;
 }
@@ -151,7 +156,9 @@ export interface PreemptionState<M extends MasterRecords> {
   /** When each task started, and when it last reported a checkpoint. */
   readonly progress: WeakMap<M['task'], { readonly startedMs: number; savedMs: number }>;
   readonly endings: WeakMap<M['task'], Ending<M>>;
-  /** The names that each framework has given its requests, by role and position. Preemption messages show them. */
+  /**
+   * The names of each framework's requests, for preemption messages: one list per role, in the order of the requests.
+   */
   readonly names: WeakMap<M['framework'], Map<string, readonly (string | undefined)[]>>;
   /** The preempted tasks of each framework that have not been relaunched yet, oldest first. */
   readonly inheritances: WeakMap<M['framework'], Inheritance[]>;
@@ -160,9 +167,9 @@ export interface PreemptionState<M extends MasterRecords> {
   /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;
   /**
-   * The backoff state of frameworks that preempted tasks and have not used the resulting offer. `count` is how many
-   * times in a row that happened, `untilMs` is when the framework may preempt again, and `offer` is the latest such
-   * offer.
+   * The frameworks that were offered resources freed by preemption, but have not launched a task on them. Such a
+   * framework must back off before it preempts again. `count` is the number of consecutive backoffs, `untilMs` is the
+   * end of the latest backoff, and `offer` is the latest unused offer.
    */
   readonly unused: WeakMap<
     M['framework'],

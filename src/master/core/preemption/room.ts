@@ -27,9 +27,11 @@ export function isComplete({ resources, held }: Room): boolean {
 }
 
 /**
- * The free resources on the room's agent that the preemptor still needs and may take now. Resources claimed for another
- * waiting request are off limits, unless this preemption's victims released them. Without that exception, a preempted
- * service could keep its resources for its own restart.
+ * The free resources on the room's agent that the preemptor still needs and may take now.
+ *
+ * The scheduler keeps the resources of an ended service instance for its restart. The preemptor may take them only if
+ * it outranks the service, or if the instance was a victim that this room waited for. Without the second rule, a
+ * preempted service could simply take its resources back.
  */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
@@ -96,11 +98,13 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers the preemptor the resources collected for it. Each room holds these resources for one agent.
+ * Offers the preemptor the resources collected in its rooms (one room per agent). A room is normally offered once it is
+ * complete, that is, has all its resources. There are two special cases:
+ * - A gang gets no offer until all its rooms are complete.
+ * - A job that is not a gang gets an offer as soon as one of its tasks fits. This is checked only for the rooms in
+ *   `grown`, which have just gained resources.
  *
- * A gang gets its offers only when all its rooms are complete. Any other job gets an offer as soon as one task fits
- * into a room that has just gained resources (`grown`). If quota or the agent's state forbids an offer, the room keeps
- * its resources.
+ * If quota or the agent's state forbids an offer, the room keeps its resources.
  */
 export function offerRooms(
   state: MasterState,
@@ -124,7 +128,8 @@ export function offerRooms(
   const ready = rooms.filter((room) => isComplete(room) || (taskClass !== null && grown.has(room) && fitsOne(room)));
   if (ready.length === 0) return;
 
-  // Serve waiting jobs of a higher priority tier first. Otherwise they would immediately preempt the new tasks.
+  // If jobs of a higher tier are waiting in the same job queue, offer the freed resources to them first. Otherwise they
+  // would immediately preempt the tasks that are about to start on these resources.
   const above = taskClass === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
   const higher = new Set(above.map((portion) => portion.shortage).filter((one) => one.request.gang !== true));
   for (const room of ready) {
@@ -132,7 +137,10 @@ export function offerRooms(
   }
 }
 
-/** Serves the waiting requests of `taker` in scheduling order, by offering them the resources collected in `room`. */
+/**
+ * Offers the resources collected in `room` to the waiting requests of `taker`, in scheduling order. `taker` is either
+ * the shortage for which the resources were freed, or a shortage of a higher tier.
+ */
 function fillRoom(
   state: MasterState,
   preemption: Preemption,
@@ -145,8 +153,8 @@ function fillRoom(
   const hasLayout = (taker.taskClass?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
-    // A request with per-agent requirements (a layout) may take a whole agent, so its task size is not fixed. Assume
-    // that one task fits; the dry run in `offerParts` checks that.
+    // Count the tasks that fit. A request with a layout has no fixed task size, since it may take a whole agent, for
+    // example. For such a request, assume one task, and let the trial allocation in `offerParts` check that it fits.
     const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
     if (fitting === 0 || room.held.isEmpty) return;
 
@@ -200,8 +208,9 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // In the trial's quota check, treat the resources set aside for preemptors as released. Otherwise a role could seem
-    // to exceed its limit, because it would be charged both for these resources and for victims that are still running.
+    // The trial must not count the resources already collected in rooms against quota. A role that preempts its own
+    // tasks would otherwise be charged both for its rooms and for the victims that still run, and could seem to exceed
+    // its limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),
@@ -228,9 +237,9 @@ function offerParts(
 }
 
 /**
- * Guards against frameworks that preempt and then ignore the offer. Starts a backoff during which the framework may not
- * preempt again; launching a task on the offer cancels the backoff. The delay grows with each consecutive backoff. An
- * offer made during a backoff restarts the timer, but does not increase the delay.
+ * Starts a backoff for a framework that is being offered resources freed by preemption. Launching a task on the offer
+ * cancels the backoff, so it only keeps a framework that wastes the offer from preempting again. Consecutive backoffs
+ * grow longer. If a backoff is still running, it restarts with the same length.
  */
 function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
   const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
@@ -241,7 +250,10 @@ function expectUse({ nowMs }: MasterState, { freed, unused, settings }: Preempti
   unused.set(offer.framework, { count, untilMs: nowMs + delayMs, offer });
 }
 
-/** When the framework may preempt again, if it left the offer from its last preemption unused; otherwise 0. */
+/**
+ * The time until which the framework may not preempt, because it did not use the offer from its last preemption.
+ * Returns 0 if there is no such offer, or if the framework still holds it as an exclusive offer.
+ */
 export function barredUntilMs({ unused }: PreemptionState, framework: Framework): number {
   const last = unused.get(framework);
   return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;

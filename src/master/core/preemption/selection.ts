@@ -10,8 +10,8 @@ import type { Ledger } from './ledger.js';
 
 export interface Price {
   /**
-   * The highest class among the victims, from 0 (backfilled or revocable) to 2. Victims of a lower class are always
-   * preferred, whatever their `cost`.
+   * The highest `Candidate.victimClass` among the victims, from 0 (preempted first) to 2 (preempted last). A set of
+   * victims with a lower value always counts as cheaper, whatever its `cost`.
    */
   readonly victimClass: number;
   readonly cost: number;
@@ -31,8 +31,8 @@ interface Cover extends Price {
 }
 
 /**
- * The step limit of the branch-and-bound search, which gets two extra steps per candidate. At the limit, the search
- * returns the best set of victims found so far.
+ * Limits the search for the cheapest victims on one agent. After this many steps, plus two for each possible victim,
+ * the search returns the best set of victims found so far.
  */
 const MAX_STEPS = 2000;
 
@@ -138,7 +138,7 @@ export function select(
   // an agent reaches the top of the heap. Most agents never do.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
-  // `Entitlement.maxCost` is a limit for each waiting task. For a gang, the limits of all its tasks are added up.
+  // `Entitlement.maxCost` is the work that victims may lose for one waiting task. A gang of 8 may cost 8 times that.
   const maxCost = (entitlement.maxCost ?? Infinity) * (entitlement.request.gang === true ? tasks : 1);
   let isLimited = false;
   while (count < tasks && queue.size > 0) {

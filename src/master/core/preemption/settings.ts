@@ -12,9 +12,9 @@ export interface PreemptionSettings {
   /** A role below this fraction of its fair share may preempt roles above their fair share. 0 turns this rule off. */
   readonly fairShare: number;
   /**
-   * Limits the work that fair-share preemption may waste. Suppose the value is 1, and a role has been starved for 10
-   * minutes. Its task may then preempt a task of equal size with up to 10 minutes of unsaved work. Only work done
-   * before the starvation began counts.
+   * Limits the unsaved work that a victim of fair-share preemption may lose, as a multiple of the time for which the
+   * preemptor's role has been starved of its share. For example, with the value 2 and after 10 minutes of starvation, a
+   * victim as large as the waiting task may lose 20 minutes. Work done since the starvation began is not counted.
    */
   readonly maxLoss: number;
   /**

@@ -24,7 +24,9 @@ import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
 import { entitlementsOf, lowestPriorities, mayGetRights, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
-/** Each victim search uses up this much of `MAX_WORK` as fixed overhead. Examining one agent or task uses up 1. */
+/**
+ * The fixed cost of one victim search, counted against `MAX_WORK`. For comparison, examining an agent or task costs 1.
+ */
 const WORK_PER_SEARCH = 150;
 
 /** The maximum backoff after failed searches, in check intervals. */
@@ -100,11 +102,11 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
 }
 
 /**
- * Returns the groups of waiting tasks that are due for a victim search. A group is due if it may preempt, and is not
- * backing off after a failed search.
+ * Returns the shortages that are due for a victim search: those that may preempt, and are not backing off after a
+ * failed search.
  *
- * The backoff is ignored while any former victim still has its preemption notice. This lets a search pick that task
- * again before the notice is withdrawn.
+ * All backoffs are ignored while some task has a preemption notice that no preemption needs any more. That notice is
+ * about to be withdrawn, so this is the last chance to preempt the task without a new notice period.
  */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;

@@ -57,14 +57,17 @@ export function formerPreemptors(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
-/** Formats a preemptor as an entry of the `preemptedFor` label. The master only counts entries; people read them. */
+/**
+ * Formats a preemptor as an entry of the `preemptedFor` label. The text is for people; the master uses only the number
+ * of entries.
+ */
 export function preemptorLabel({ frameworkId, role, request, name }: Cause): string {
   return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
 }
 
 /**
- * How long a relaunched task is protected: `waitMs` for each earlier preemption. This prevents preemption loops
- * (invariant P5 in docs/internals/preemption.md).
+ * How long a task is safe from preemption after its relaunch: `waitMs` times the number of its earlier preemptions.
+ * This prevents preemption loops (invariant P5 in docs/internals/preemption.md).
  */
 export function respiteMs({ settings }: PreemptionState, task: Task): number {
   return formerPreemptors(task).length * settings.waitMs;
@@ -107,8 +110,8 @@ export function progressOf(
 }
 
 /**
- * Records the checkpoint time if the status reports a checkpoint. Call this before storing the status. The new status
- * replaces any previous status with the same state, and this function may still need the old timestamp.
+ * Records the task's start time and, if `status` reports a checkpoint, the time of that checkpoint. Call this before
+ * adding `status` to `task.statuses`, where it may replace the older status from which the start time is read.
  */
 export function noteProgress(preemption: PreemptionState, task: Task, status: TaskStatus, nowMs: number): void {
   const known = progressOf(preemption, task, nowMs);

@@ -54,8 +54,8 @@ function progressText({ victims, rooms, isKilled, deadlineMs }: Preemption, nowM
 }
 
 /**
- * A waiting request's place in line. The line is `shortage`, a group of equal tasks that do not fit. `before` is the
- * number of tasks ahead of the request.
+ * A request's position among the equal tasks that do not fit (`shortage`). `before` is the number of those tasks that
+ * are served before the request.
  */
 interface Position {
   readonly shortage: Shortage;
@@ -63,7 +63,9 @@ interface Position {
   readonly sinceMs: number;
 }
 
-/** Finds a request's place in line among the tasks that do not fit. A null `request` means the first in line. */
+/**
+ * Finds the position of `request` in `shortages`; null if it is in none. Pass null to find the first waiting request.
+ */
 function positionOf(
   { allocator }: MasterState,
   shortages: readonly Shortage[],
@@ -141,9 +143,9 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // `position` is null if the request is not in line to preempt. For an ordinary framework, this means that another
-    // of its requests comes first, so report that. For a job, it means that no agent could ever run the job, so say
-    // nothing about preemption.
+    // `position` is null if the request belongs to no shortage. What that means depends on the request:
+    // - Stated demand (`taskClass` is null): another request of the framework must be served first. Report that.
+    // - A job: no agent could ever run it. Say nothing about preemption.
     const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

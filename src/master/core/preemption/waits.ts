@@ -12,7 +12,9 @@ import { MAX_PREEMPTIONS, type Search } from './candidates.js';
 import { type Entitlement, priorityEntitlement, quotaEntitlement, shareEntitlement } from './entitlements.js';
 import { formerPreemptors, isLive, minRuntimeMs, priorityOf, sumOf } from './task-facts.js';
 
-/** The key for a client and priority. It is unambiguous, because role names contain no spaces. */
+/**
+ * The key into `waitingSinceMs`: priority, role and framework. Spaces can separate them, since role names have none.
+ */
 export function waitKey({ frameworkId, role, request }: Shortage): string {
   return `${request.priority ?? 0} ${role} ${frameworkId}`;
 }
@@ -58,8 +60,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
     const { role, request, taskClass } = shortage;
     const key = waitKey(shortage);
 
-    // After a failover, jobs should not have to wait all over again before they may preempt. Storing -Infinity means
-    // that each job's wait is measured from its submission.
+    // A job's wait counts from the time stored here or from its submission, whichever is later. A new leader stores
+    // -Infinity, so that a failover does not make jobs wait all over again before they may preempt.
     waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && taskClass !== null ? -Infinity : nowMs));
     if (!starved.has(role) && againstOtherRoles(search, shortage, request).length > 0) {
       starved.set(role, own.starvedSinceMs.get(role) ?? nowMs);
@@ -91,8 +93,8 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
 }
 
 /**
- * Whether work with this role and priority might be allowed to preempt, now or later. Any positive priority qualifies,
- * even if no task with a lower one is running, since a task with the default priority 0 can start at any time.
+ * Whether waiting tasks with this role and priority might be allowed to preempt, now or later. A positive priority is
+ * always enough, because a possible victim with the default priority 0 can start at any time.
  */
 export function mayGetRights(search: Search, role: string, priority: number): boolean {
   const { state, preemption: own } = search;
@@ -101,8 +103,8 @@ export function mayGetRights(search: Search, role: string, priority: number): bo
 }
 
 /**
- * Describes the running tasks that this group of waiting tasks could eventually preempt; null if there are none.
- * Temporary obstacles are ignored: the wait before a preemption, and the victims' minimum run times.
+ * Describes which tasks the shortage could preempt once it has waited long enough; null if no rule entitles it to
+ * preempt. Running tasks count even if they have not reached their minimum run time yet.
  */
 export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const { state, preemption: own } = search;
@@ -113,8 +115,8 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const mayBeVictim = (task: Task): boolean => {
     const isProtected = minRuntimeMs(own, task) === Infinity || formerPreemptors(task).length >= MAX_PREEMPTIONS;
     const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
-    // A task that is already a victim always counts as preemptible. Its resources were already subtracted from its
-    // role's usage, so checking the preemption rules again could wrongly say that the role has nothing to give up.
+    // A task that is already a victim (it is in `endings`) skips the test of the rules. The ledger no longer counts
+    // that task's resources, so the rules could wrongly find that its role has nothing to give up.
     return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
   };
 

@@ -33,8 +33,8 @@ export interface Launched {
 }
 
 /**
- * Limits the lookahead for equal tasks. The search restarts after each invalid task, so it could take quadratic time
- * without a limit.
+ * The most tasks that one call of `launchEqual` compares with the first task. An invalid task ends the call, and the
+ * next call compares the remaining tasks again. Without a limit, many invalid tasks would thus take quadratic time.
  */
 const MAX_AHEAD = 128;
 
