@@ -3,8 +3,8 @@ export class History<T extends { readonly id: string }> {
   private readonly items: T[] = [];
   private next = 0;
   /**
-   * The ids of the items, so that `remove` can skip absent ids without a search. The set is built on demand. It also
-   * keeps evicted ids, so it is discarded when it has grown too large.
+   * The ids of the items, so that `remove` can skip absent ids without a search; null until `remove` needs them.
+   * Evicting an item leaves its id in the set, so the set is reset to null once it exceeds twice the capacity.
    */
   private ids: Set<string> | null = null;
 

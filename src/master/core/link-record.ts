@@ -12,8 +12,9 @@ export interface RecordOfLink<Owner> {
   /** True after authentication, or if authentication is not required. */
   isAuthenticated: boolean;
   /**
-   * Whether the peer has protocol version 1 or 2. If so, the master avoids newer messages, and does not store the
-   * agent's principal in the registry. An equally old master may still be running, and could not read that field.
+   * Whether the peer has protocol version 1 or 2. The master sends such a peer no newer messages. It also does not
+   * store such an agent's principal in the registry: a cluster with an old agent may still have an old master, which
+   * could not read that field.
    */
   isOlder: boolean;
   /**

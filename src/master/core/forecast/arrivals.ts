@@ -7,7 +7,10 @@ export interface Arrival {
   readonly count: number;
 }
 
-/** The maximum number of simulated submissions per framework. Tasks with similar start times form one submission. */
+/**
+ * The maximum number of predicted submissions per client. If there are more tasks, neighbours in time are merged: 100
+ * tasks become 20 submissions of 5.
+ */
 const MAX_ARRIVALS = 20;
 
 /**

@@ -13,8 +13,8 @@ import { TaskLengths } from './task-lengths.js';
 import { assumedWants, type Need, statedWants, type Wants, withLater } from './wants.js';
 
 /**
- * Resource amounts, split into unreserved and reserved. The reserved part covers only the roles of the framework that
- * the forecast is for.
+ * Resource amounts, split into unreserved and reserved. `reserved` counts only the reservations that the subject (the
+ * framework whose wait is forecast) may use. Other reservations are left out.
  */
 export interface Size {
   readonly unreserved: Amounts;
@@ -92,8 +92,8 @@ const CLIENTS_PER_STEP = 20;
 const MAX_ENDED = 100_000;
 
 /**
- * The maximum number of run-time distributions. Normally each task size of a framework has its own distribution. Beyond
- * this limit, tasks share a more general distribution, such as that of their framework or role.
+ * The maximum number of run-time distributions (`TaskLengths`) in a forecast. Normally there is one for each task size
+ * of each framework. Once the limit is reached, further tasks use the distribution of their framework, role or cluster.
  */
 const MAX_TABLES = 500;
 
@@ -151,9 +151,7 @@ class ClusterCopy {
   private readonly lengths = new Map<unknown, Map<unknown, TaskLengths>>();
   private readonly allLengths = new TaskLengths();
   private tables = 0;
-  /**
-   * For each framework (by its node in the `ShareTree`): how many milliseconds ago each of its recent tasks started.
-   */
+  /** The time since each running or recently ended task started, in milliseconds. Keyed by `Client.leaf`. */
   private readonly starts = new Map<number, number[]>();
 
   constructor(
@@ -194,11 +192,11 @@ class ClusterCopy {
   }
 
   /**
-   * Records the run times of ended tasks. `tasks` is ordered oldest first.
+   * Records the run times of one framework's ended tasks. `tasks` is in the order in which they ended.
    *
-   * `areAll` is false if older tasks have been dropped from the list. That biases the list towards long tasks: of two
-   * tasks that started together, only the longer may be left. To correct the bias, ignore all run time before the first
-   * listed task ended.
+   * `areAll` is false if tasks that ended earlier may be missing. Such a list is biased towards long tasks: of two
+   * tasks that started together, the shorter is dropped first. To correct the bias, each task counts as observed only
+   * from the moment at which `tasks[0]` ended.
    */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);

@@ -32,8 +32,8 @@ export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
   if (state.scheduled.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
 
-  // Skip tasks that belong to jobs. If a request must wait for such a task, the scheduler still sets resources aside
-  // for the request, but cannot tell when it will start.
+  // Make no estimates for the tasks of jobs (`usesQueue`). A request that waits for a job's task without a time limit
+  // still gets a claim, but the claim's start time is unknown.
   const running = [...state.frameworks.values()]
     .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
     .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));

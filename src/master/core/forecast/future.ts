@@ -9,8 +9,9 @@ import type { Batch, Client, Cluster, Size } from './cluster.js';
 import type { Amounts, HeldByNode } from '../share-tree.js';
 
 /**
- * The probability that a task's end time is sampled with a random number that is shared among similar tasks. Similar
- * tasks often belong to one job, so they tend to end together.
+ * The fraction of running tasks whose random end times are correlated. Among tasks with the same run-time distribution,
+ * this fraction shares one random quantile, so they all end early or all end late. The reason is that similar tasks
+ * often belong to one job.
  */
 const ALIKE = 0.8;
 
@@ -32,7 +33,7 @@ interface Submission {
   readonly count: number;
 }
 
-/** A time at which the simulation allocates an agent again, because tasks end on it or an offer filter expires. */
+/** A simulated event after which an agent's free resources are handed out: tasks end, or an offer filter expires. */
 interface Wakeup {
   readonly atMs: number;
   readonly agent: number;
@@ -55,10 +56,11 @@ export interface Subject {
 }
 
 /**
- * Runs one simulation, and returns how many milliseconds the framework waits. Returns Infinity if the framework is
- * never served, or the work limit is hit. To save work, running tasks that would end after `horizonMs` are treated as
- * never ending. If the framework still waits when nothing is left to happen, the simulation is repeated without that
- * shortcut.
+ * Runs one simulation, and returns how many milliseconds the framework waits; Infinity if it is never served, or
+ * `maxWakeups` is reached.
+ *
+ * To save work, task ends after `horizonMs` are left out for the tasks that run now. If the simulation runs out of
+ * events because of that, it starts over with all task ends.
  */
 export function* simulateFuture(subject: Subject, seed: number, horizonMs: number): Generator<'', number> {
   const future = new Future(subject, seed);
@@ -191,9 +193,9 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.tasksFitting(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // If the framework has declined this agent, skip the agent at time 0 only. The simulation returns to an agent
-      // when the offer filter expires or a task ends there. Once a task has ended, the filter no longer applies,
-      // because more resources are free than were declined.
+      // The subject's offer filter blocks an agent only at time 0. Any later visit to the agent has one of two causes:
+      // the filter has expired, or a task has ended there. An ended task also lifts the filter, because more resources
+      // are now free than were declined.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;

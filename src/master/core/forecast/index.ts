@@ -9,7 +9,10 @@ import { type Client, type Cluster, copyCluster, type CopyOptions } from './clus
 import { simulateFuture, type Subject } from './future.js';
 import type { Source } from './wants.js';
 
-/** The reason why a framework's task can never run: no agent is large enough, or the quota is too small. */
+/**
+ * Why a framework's task can never run: no agent is large enough (`agents`), quota forbids it (`quota`), or constraints
+ * or capabilities rule out the agents (`unsuitable`).
+ */
 export interface Never {
   readonly type: 'never';
   readonly reason: 'agents' | 'quota' | 'unsuitable';
@@ -26,8 +29,8 @@ export type Forecast = { readonly source: Source; readonly needs: readonly Quant
   /** There is no forecast for gangs. */
   | { readonly type: 'gang' }
   /**
-   * A 90 % prediction interval for the wait, in milliseconds. A bound is Infinity if the simulation did not get that
-   * far.
+   * A 90 % prediction interval for the wait, in milliseconds. A bound is Infinity if too many simulations ended before
+   * the framework got its resources.
    */
   | { readonly type: 'interval'; readonly fromMs: number; readonly toMs: number; readonly endedTasks: number }
 );
@@ -54,14 +57,14 @@ const MAX_COMPARISONS = 1_000_000;
 /** The predicted interval omits this fraction of the shortest simulated waits, and the same fraction of the longest. */
 const OUTSIDE = 0.05;
 /**
- * The predicted interval is widened by this factor, because the future may differ from the past. About nine of ten real
- * waits then fall into it (docs/comparisons.md).
+ * The factor that widens the predicted interval, because the future may differ from the past: 30 to 60 s becomes 20 to
+ * 90 s. About nine of ten real waits fall into the widened interval (docs/comparisons.md).
  */
 const MARGIN = 1.5;
 
 /**
- * To save work, a simulation ignores tasks that end far in the future: later than `HORIZON` times the latest time that
- * earlier simulations have reached.
+ * How far a simulation looks ahead, as a multiple of the longest simulated time so far. If earlier simulations covered
+ * at most 10 minutes, the next one saves work by ignoring the ends of running tasks that are over 30 minutes away.
  */
 const HORIZON = 3;
 

@@ -1,10 +1,10 @@
 /**
- * Estimates the distribution of task run times by survival analysis. For each task age, a table holds the hazard: the
- * probability that a task which has reached this age ends at it. This method can also use tasks that are still running,
- * or whose beginning was not observed.
+ * Estimates the distribution of task run times by survival analysis. A table groups task ages into buckets, and gives
+ * the hazard of each: if 10 tasks reached a bucket and 2 of them ended in it, the hazard is 0.2. This method can also
+ * use tasks that are still running, or whose beginning was not observed.
  *
- * There are tables for the cluster, each role, each framework and each task size. A table with few observations is
- * blended with the next broader table, its parent.
+ * The tables form a tree: cluster, role, framework, task size. Each table is blended with its parent, which matters
+ * most where the table has few observations.
  */
 
 /**
@@ -16,8 +16,8 @@ const FIRST_MS = 100;
 const AGES = 32 * PER_DOUBLING;
 
 /**
- * The probability that a task ends within one histogram bucket, if nothing has been observed. It assumes that half of
- * the running tasks end before their age has doubled.
+ * The default probability that a task which has reached an age bucket ends in that bucket. The value is chosen so that,
+ * of the tasks of any age, half end before they are twice as old.
  */
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 

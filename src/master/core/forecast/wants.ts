@@ -59,8 +59,9 @@ export function assumedWants(framework: Framework, role: string, isSubject: bool
 }
 
 /**
- * Adds a placeholder for future submissions to a framework's demand. It starts with 0 tasks, and the simulation adds
- * tasks whenever the framework is predicted to submit some.
+ * Returns the current demand, `now`, with one more `Need` for the tasks that the framework will submit in the future.
+ * That need has the task size of `later` and a count of 0; the simulation raises the count at each predicted
+ * submission.
  */
 export function withLater(now: Wants | null, later: Wants | null): Wants | null {
   if (later === null) return now;

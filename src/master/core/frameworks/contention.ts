@@ -1,7 +1,7 @@
 /**
- * Notifies frameworks with leases (tasks that run a Node program's function calls) whether other frameworks have unmet
- * demand. If so, they give up their leases and idle executors early. This is voluntary; only preemption takes resources
- * by force.
+ * Tells lease holders whether other frameworks are waiting for resources. A lease holder is a Node program that runs
+ * its function calls in leases. While others wait, it gives up its leases and idle executors early. It does so
+ * voluntarily; only preemption takes resources by force.
  */
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { LEASES_LABEL } from '../../../protocol/messages/scheduler.js';
@@ -9,7 +9,10 @@ import type { MasterEffect } from '../events.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 
-/** A framework must wait this long for resources before the holders of leases are told that it is waiting. */
+/**
+ * The delay between a newly stated demand and the check whether lease holders must be told about it. Demand that is met
+ * before the check does not disturb them.
+ */
 const DELAY_MS = 20;
 /** The interval at which the master checks whether frameworks are still waiting for resources. */
 const INTERVAL_MS = 200;
@@ -23,8 +26,8 @@ function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, e
 export function checkContentionSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const { holders, asking, dueMs } = state.demandChecks.contention;
   if (!holders.has(framework) && labelValue(framework.info.labels, LEASES_LABEL) !== undefined) {
-    // Waiting frameworks are tracked only while some framework holds leases. When the first lease holder appears, all
-    // frameworks must therefore be checked.
+    // `asking`, the set of frameworks that may be waiting, is not maintained while there are no lease holders. So when
+    // the first holder appears, start with all frameworks.
     if (holders.size === 0) for (const other of state.frameworks.values()) asking.add(other);
     holders.set(framework, { link: null, isContended: false });
   }

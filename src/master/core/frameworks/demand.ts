@@ -110,8 +110,8 @@ function requestDemand(
 }
 
 /**
- * Handles REQUEST. For a framework with the capability DEMAND, the call states its demand. For other frameworks,
- * requests that name a known agent are passed to the allocator, which ignores them as in Mesos.
+ * Handles REQUEST. For a framework with the capability DEMAND, the call states its demand. For other frameworks it has
+ * no effect, as in Mesos: requests that name a known agent reach the allocator, but are ignored there.
  */
 export function request(
   state: MasterState,

@@ -155,8 +155,9 @@ export function updateFramework(
 }
 
 /**
- * Sends an updated FrameworkInfo to the agents that run the framework's tasks or executors. Other agents get it with
- * the next launch. Older agents may ignore the info in a launch, so they always get this message, as in Mesos.
+ * Sends an updated FrameworkInfo to the agents that run the framework's tasks or executors. The other agents can wait,
+ * since each launch carries the info. The exception is agents of older releases (`keepsFrameworkInfo`): they may ignore
+ * the info in a launch, so all of them get the update now, as in Mesos.
  */
 export function sendFrameworkInfo(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const message = { type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: framework.info } as const;
@@ -202,7 +203,10 @@ export function silenceTimerFired(state: MasterState, id: FrameworkId, effects: 
   deactivateFramework(state, framework, true, effects);
 }
 
-/** Records a call of a connected framework, and reactivates the framework if it was deactivated for silence. */
+/**
+ * Records a call of a connected framework. Reactivates the framework if it was deactivated for not answering its offers
+ * (offers/silence.ts).
+ */
 export function noteCall(state: MasterState, framework: Framework): void {
   framework.lastCallMs = state.nowMs;
   if (framework.delayedCalls > 0) framework.delayedCalls--;
@@ -243,9 +247,9 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
 }
 
 /**
- * The minimum failover timeout after a connection timeout, for a framework with leases (tasks that run a Node program's
- * function calls). The program may only be paused, as in a debugger. Removing its framework would kill the calls in
- * progress, which would then run twice. Waiting is cheap, since leases expire by themselves.
+ * The minimum time that a Node program with leases gets to resubscribe after its connection has timed out. The program
+ * may only be paused, as in a debugger. Removing its framework would kill the function calls in progress, and the
+ * resumed program would run them a second time. Waiting is cheap, since leases expire by themselves.
  */
 const PAUSED_FAILOVER_MS = 24 * 3_600_000;
 

@@ -2,9 +2,9 @@
  * Handles framework calls that fail schema validation. The call is rejected, but the framework stays subscribed. Native
  * connections stay open; over HTTP the response is 400, as in Mesos.
  *
- * In an ACCEPT, only the invalid tasks and operations are rejected. The valid ones are handled as a separate call. The
- * master rescinds the offers named in a rejected call, since many frameworks never decline an offer they tried to
- * accept.
+ * An ACCEPT may be split: its invalid tasks and operations are rejected here, and the valid ones arrive as a separate
+ * call. If an ACCEPT over HTTP cannot be parsed, its offers are rescinded, since many frameworks never decline an offer
+ * that they have tried to accept.
  */
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { discardOffer, rescindGang } from '../offers/offers.js';

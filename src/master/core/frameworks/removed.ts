@@ -3,7 +3,10 @@ import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { evictOldest } from '../history.js';
 import type { Framework, MasterState } from '../state.js';
 
-/** How many ids of removed frameworks are remembered. This matters only for ids that other masters have issued. */
+/**
+ * How many ids of removed frameworks are remembered. The limit matters only for ids that other masters have issued:
+ * this master recognizes its own ids by their sequence number (see `isRemovedFramework`).
+ */
 const MAX_REMOVED_IDS = 10_000;
 
 export function keepRemoved(state: MasterState, framework: Framework): void {

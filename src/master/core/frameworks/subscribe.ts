@@ -177,7 +177,8 @@ function resubscribe(
   const known =
     state.frameworks.get(id) ?? addFramework(state, withFields(call.frameworkInfo, { id }), NO_OPTIONS, null);
   if (known.link !== null && link.id < known.link) {
-    // Ignore a stale SUBSCRIBE from an older connection than the framework's current one. The sender can reconnect.
+    // This SUBSCRIBE is stale: the framework has since subscribed on a newer connection (link ids increase). Close the
+    // older connection; its sender can reconnect.
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
     return;
   }
@@ -203,8 +204,8 @@ function resubscribe(
 }
 
 /**
- * Moves a framework to a connection, and withdraws its offers. RESCIND is sent only if the connection stays the same,
- * since a new connection has never received those offers.
+ * Makes `link` the connection of a resubscribing framework, and withdraws the framework's offers. RESCIND is sent only
+ * if the framework has resubscribed on its existing connection, since a new connection never received those offers.
  */
 function failOver(state: MasterState, framework: Framework, link: LinkRecord, effects: MasterEffect[]): void {
   const oldLink = framework.link;
@@ -234,7 +235,7 @@ export function updateInPlace(
   if (refusal !== null) toFramework(framework, { type: 'ERROR', ...refusal.rejection }, effects);
 }
 
-/** Replaces the FrameworkInfo. If the update is rejected, returns the same HTTP status and message as Mesos. */
+/** Replaces the FrameworkInfo. Returns null on success, or else the HTTP status and message that Mesos would give. */
 export function replaceInfo(
   state: MasterState,
   framework: Framework,

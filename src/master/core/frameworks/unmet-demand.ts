@@ -1,7 +1,7 @@
 /**
  * Notifies a framework if no registered agent could ever meet one of its requests. The demand is kept, because suitable
- * agents may join. Comparing a demand with all agents is costly, so the checks are rate-limited, and skipped if the
- * tasks fit on the agent that the last check has found.
+ * agents may join. Comparing a demand with all agents is costly, so these checks are rate-limited. Each check also
+ * remembers one suitable agent; a later demand that this agent could meet needs no check.
  */
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
@@ -23,8 +23,8 @@ const RETRY_MS = 1000;
 const MAX_NAMED = 10;
 
 /**
- * Schedules a check of whether any agent could meet a framework's new demand. As a shortcut, first tries the agent
- * found by the previous check. If that agent suits every request, no check is needed.
+ * Schedules a check of whether any agent could meet a framework's new demand. The check is skipped if `example`, an
+ * agent that suited an earlier demand, could run a task of every request.
  */
 export function checkDemandSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   checkContentionSoon(state, framework, effects);

@@ -151,8 +151,9 @@ function limitGroup(acceptance: Acceptance, operation: OperationMessage): Operat
 }
 
 /**
- * Finishes an ACCEPT: updates reservations and volumes in the allocator, and returns the unused resources. The
- * offer filter applies only to unchanged resources, so that a new reservation or volume can be offered at once.
+ * Finishes an ACCEPT: updates reservations and volumes in the allocator, and gives the unused resources back to it.
+ * Those count as declined, with the call's offer filter. Reservations, volumes and other results of this call's
+ * operations get no filter, so that they can be offered at once.
  */
 export function recoverRemaining(state: MasterState, acceptance: Acceptance, filters: Filters): void {
   const { framework, agent, role, offered, remaining, resized, conversions } = acceptance;

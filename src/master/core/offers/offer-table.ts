@@ -32,7 +32,10 @@ export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
   return [...disjoint, ...of.offers.values()];
 }
 
-/** Whether an offer may be large enough for a task of its framework. */
+/**
+ * Whether an offer is large enough for the smallest known task of its framework. If no task size is known, any offer
+ * with both cpus and memory counts.
+ */
 export function fitsTask({ framework, resources }: Pick<Offer, 'framework' | 'resources'>): boolean {
   const { smallestTask } = framework.offerHistory;
   return smallestTask === null ? isUsable(resources) : containsQuantities(resources.scalarQuantities(), smallestTask);

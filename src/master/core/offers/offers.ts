@@ -57,8 +57,9 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
     messages.push(makeOffer(state, parties, resources, rows, row, gangs));
   };
 
-  // Frameworks that already hold optimistic offers are handled last. Their new offers are trimmed to avoid overlapping
-  // the old ones, and how much is trimmed depends on the offers to all other frameworks.
+  // Put off new offers to frameworks that hold optimistic offers (`ofHolders`). Such a new offer may repeat resources
+  // that its framework already has on offer, so `trimGrant` must trim it. The amount to trim depends on what the other
+  // frameworks are offered, so their offers are made first.
   const ofHolders: [Parties, number][] = [];
   const unsent: number[] = [];
   for (let row = 0; row < rows.count; row++) {
@@ -193,8 +194,9 @@ export function offerMessage(offer: Offer): OfferMessage {
 }
 
 /**
- * A backfill offer announces its deadline to the framework as an open-ended maintenance window that begins at
- * `untilMs`. Returns that window, or the agent's real maintenance window if that begins earlier.
+ * The maintenance window to show in a backfill offer. The offer's tasks must end by `untilMs`, and the framework is
+ * told so by a made-up window that begins at that time and has no end. If real maintenance of the agent begins earlier,
+ * the real window is returned instead.
  */
 function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMessage {
   return unavailability !== null && unavailability.startMs <= untilMs ? unavailability : { startMs: untilMs };
@@ -286,7 +288,10 @@ export function decline(
   if (declined.length > 0) noteResponse(state, declined[0]!, true);
 }
 
-/** Returns the resources of offers to the allocator. Consecutive offers of one allocation run are batched. */
+/**
+ * Returns the resources of offers to the allocator. Consecutive exclusive offers that stem from the same allocation run
+ * go back in a single call.
+ */
 function recover({ allocator }: MasterState, offers: readonly Offer[], filters: Filters | null): void {
   let numbers: number[] = [];
   offers.forEach((offer, at) => {

@@ -19,8 +19,8 @@ function arm(framework: Framework, atMs: number, effects: MasterEffect[]): void 
 }
 
 /**
- * Starts the silence timer after offers were sent. A framework's calls do not reset the timer; `checkSilence` considers
- * them when the timer fires.
+ * Starts the timer that detects a stalled framework, unless it is already running. Call it when offers are sent. The
+ * timer is not reset at each call of the framework; instead, `checkSilence` looks at the time of the latest call.
  */
 export function watchSilence({ nowMs }: MasterState, framework: Framework, effects: MasterEffect[]): void {
   if (framework.silenceAtMs !== Infinity || !framework.capabilities.has(PROMPT_RESPONSES)) return;

@@ -15,8 +15,9 @@ import { hasReleasedResources } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 
 /**
- * The time limit for tasks launched on these offers, or Infinity if there is none. An ACCEPT does not say which task
- * uses which offer, so the longest duration applies, capped by the earliest backfill deadline.
+ * The time limit for tasks launched on these offers; Infinity if there is none. Each offer may be for a request with a
+ * different duration, and an ACCEPT does not say which task uses which offer. So all tasks get the longest duration. If
+ * there are backfill offers, the tasks must also end by the earliest of their deadlines (`untilMs`).
  */
 export function limitOf(offers: readonly Offer[], nowMs: number): number {
   let longestMs = 0;
@@ -47,8 +48,8 @@ export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): 
 }
 
 /**
- * After an ACCEPT, releases the unused resources of planned offers (offers for jobs, or for requests with a duration).
- * Returns the rest of `unused`, which came from ordinary offers.
+ * After an ACCEPT, gives the allocator back the part of `unused` that came from the scheduler's offers (`planned`:
+ * those for jobs, or for requests with a duration). The result is the rest of `unused`, which came from other offers.
  */
 export function returnPlanned(
   { allocator }: MasterState,
@@ -73,8 +74,9 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Reports the deadline of each launched task to the allocator. The deadline replaces the end time that the allocator
- * assumed for the offer as a whole. Executors have no deadline, so their resources keep the offer's end time.
+ * Tells the allocator by when each launched task with a time limit will free its resources. Until now, the allocator
+ * has assumed one end time for everything in the offers (`offeredMs`). That time still applies to the resources of
+ * executors, which have no time limit.
  */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {
   const offeredMs = lastEndOf(planned);
@@ -124,8 +126,8 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
 }
 
 /**
- * Makes the scheduler forget a task's expected end, and tells the task's queue that the task no longer runs. Call it
- * before the task's resources are released.
+ * Removes a task's deadline from the scheduler. For a task of a job, also tells the job queue that the task no longer
+ * runs. Call it before the task's resources are released. `hasEnded` is true if the task has reached a terminal state.
  */
 export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
   const { framework, name, role, kill } = task;

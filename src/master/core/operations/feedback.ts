@@ -26,7 +26,10 @@ const FINAL: ReadonlySet<OperationState> = new Set<OperationState>([
   'OPERATION_DROPPED',
 ]);
 
-/** Why an operation cannot request feedback: the agent lacks a capability, or the id is in use. */
+/**
+ * Why an operation cannot get status updates: the agent lacks a capability, or the operation's id is in use. Null if it
+ * can, or if it has no id and thus asks for none.
+ */
 export function feedbackRefusal({ id }: OperationMessage, framework: Framework, agent: Agent): Refusal {
   if (id === undefined) return null;
   if (!agent.capabilities.has('RESOURCE_PROVIDER')) {
@@ -105,7 +108,10 @@ function acknowledge(agent: Agent, operationUuid: Uint8Array, statusUuid: Uint8A
   toAgent(agent, { type: 'OPERATION_STATUS_ACKNOWLEDGEMENT', operationUuid, statusUuid }, effects);
 }
 
-/** OPERATION_STATUS_UPDATE: forwarded to the framework. If no framework can receive it, the master acknowledges it. */
+/**
+ * Forwards an agent's OPERATION_STATUS_UPDATE to the framework. If the update names no framework or a removed one, the
+ * master acknowledges the update itself, so that the agent stops resending it.
+ */
 export function operationStatusUpdate(
   state: MasterState,
   agent: Agent,

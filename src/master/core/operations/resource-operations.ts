@@ -108,7 +108,10 @@ function notSupported(operation: OperationMessage): MeteError {
   return invalid('operation.type', operation.type, 'it requires a resource provider, which agents do not have', hint);
 }
 
-/** Applies conversions to the unused resources of an ACCEPT. Later operations in it cannot use a resized volume. */
+/**
+ * Applies one operation's conversions to what is left of an ACCEPT's offers (`remaining`). A resized volume moves to
+ * `resized`, so that later operations of the same ACCEPT cannot use it.
+ */
 function convertPool(acceptance: Acceptance, { type }: OperationMessage, conversions: readonly Conversion[]): void {
   if (type !== 'GROW_VOLUME' && type !== 'SHRINK_VOLUME') {
     acceptance.remaining = applyConversions(acceptance.remaining, conversions);

@@ -17,8 +17,8 @@ const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
 const MARKING_GONE: CallResult = { status: 409, body: 'Agent is currently being marked gone' };
 
 /**
- * In RESOLVE_AGENT, this value of `keep` selects the machine that holds the id now. Operators need it if a clone has
- * the same hostname and address.
+ * When several machines use one agent id, the operator names the one to `keep` in RESOLVE_AGENT. This special name
+ * means the machine that last registered with the id. It is needed if a clone has the same hostname and address.
  */
 const LAST_HOLDER = 'current';
 
@@ -80,9 +80,8 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // Two machines may match the address in `keep`: the disconnected agent that owns the id, and a machine that is
-      // trying to register with that id. This can happen after a disk restore. Assume that the operator means the
-      // latter.
+      // If the id's holder is disconnected and a claimant has the IP address in `keep`, the operator is taken to mean
+      // the claimant, even if the holder has that address too. This can happen after a machine's disk was restored.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);
@@ -113,9 +112,10 @@ function holderOf(state: MasterState, id: AgentId): Place {
 }
 
 /**
- * When several machines use the same agent id, the operator chooses one to keep. That choice can lose data if the
- * chosen machine lacks a volume or is out of contact. Returns a warning that names the volume and a safe alternative,
- * or null if nothing is at risk.
+ * Checks whether keeping the machine `chosen` (by default, the holder of the agent id) could lose a persistent volume.
+ * It could if another machine with that id has a volume that the kept one lacks. It also could if the holder is kept
+ * while out of contact, and a claimant has volumes. Returns a warning with a safe alternative; null if nothing is at
+ * risk.
  */
 function lossOfOnlyCopy(
   state: MasterState,

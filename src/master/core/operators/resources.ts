@@ -56,8 +56,8 @@ function act(state: MasterState, call: ResourceCall, effects: MasterEffect[]): C
   const operation = readOperation(message);
   if (agent === undefined || operation === null) return NO_AGENT;
   const conversions = conversionsOf(operation);
-  // Rescind offers of the destroyed volumes explicitly. The step below rescinds only until the resources are available,
-  // and a shared volume counts as available even while it is offered.
+  // Rescind all offers that contain a volume to destroy. `rescindForResources` would miss offers of a shared volume: it
+  // stops once the needed resources are available, and a shared volume is available even while it is offered.
   if (message.type === 'DESTROY') rescindVolumes(state, agent, message, effects);
   const needed = conversions.reduce((sum, { consumed }) => sum.plus(consumed), Resources.EMPTY);
   rescindForResources(state, agent, needed, effects);

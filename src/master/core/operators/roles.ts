@@ -2,8 +2,8 @@
  * Handles operator calls for weights and quotas. UPDATE_QUOTA sets the guarantees and limits of roles atomically. It
  * rescinds offers that exceed a new limit or block a new guarantee.
  *
- * The older calls SET_QUOTA and REMOVE_QUOTA update the master's list of quotas before the registry write completes. If
- * two such calls conflict, the second is therefore rejected.
+ * The older calls SET_QUOTA and REMOVE_QUOTA change `state.quotas` at once, without waiting for the registry write. A
+ * conflicting call, such as a second SET_QUOTA for the same role, is thus rejected even during that write.
  */
 import { checkWeight } from '../../../allocator/checks/checks.js';
 import {
@@ -216,8 +216,8 @@ function rescindFor(state: MasterState, config: QuotaEntry, effects: MasterEffec
 }
 
 /**
- * Rescinds offers, agent by agent, to free resources for the guarantee in a SET_QUOTA call. Stops once it has freed
- * enough resources for the guarantee, and at least one agent for each active framework in the role.
+ * Frees resources for the guarantee in a SET_QUOTA call, by rescinding the exclusive offers of one agent after another.
+ * Stops when the rescinded offers both cover the guarantee and span as many agents as the role has active frameworks.
  */
 function rescindForGuarantee(state: MasterState, { role, guarantees = {} }: QuotaEntry, effects: MasterEffect[]): void {
   const wanted = quantitiesFromRecord(guarantees);

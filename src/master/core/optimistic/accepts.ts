@@ -1,7 +1,7 @@
 /**
- * Handles an ACCEPT of optimistic offers. Their resources may also be in exclusive offers to other frameworks, which
- * take precedence. So the ACCEPT waits until those offers are answered or become optimistic too. It fails if the
- * resources that it needs have then been taken.
+ * Handles an ACCEPT of optimistic offers. The resources that it needs may also be in another framework's exclusive
+ * offer, which takes precedence. In that case the ACCEPT waits until the exclusive offer is answered or becomes
+ * optimistic. The ACCEPT fails if the other framework takes the resources, or after waiting for `EXCLUSIVE_MS`.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import { MeteError } from '../../../base/errors.js';
@@ -53,8 +53,8 @@ function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof ta
 }
 
 /**
- * The part of the offered resources that the operations use. If an operation is malformed, this returns all offered
- * resources except shared volumes; the operation is rejected later.
+ * The part of the offered resources that the operations use, never including shared volumes. A malformed operation is
+ * assumed to use the whole offer; it is rejected later, when the ACCEPT is performed.
  */
 function neededBy({ framework, agent, resources }: Offer, operations: readonly OperationMessage[]): Resources {
   const started = new Set<string>();
@@ -123,8 +123,8 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
       allocator.preemption.hold(offer, agent.id, available);
       performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
 
-      // The unused resources of the offer count as declined. `performAccept` has set an offer filter only for those
-      // that were still free. Extend the filter to those that are now offered to other frameworks.
+      // Set the offer filter for the whole unused part of the offer, which counts as declined. `performAccept` saw only
+      // `available`, so its filter misses the resources that have meanwhile gone to others.
       const rest = { ...offer, resources: offer.resources.minus(needed) };
       if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
       return true;

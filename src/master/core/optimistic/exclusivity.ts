@@ -20,7 +20,7 @@ export function armOptimistic({ optimistic }: MasterState, atMs: number, effects
 }
 
 function exclusiveMs({ offerState, capabilities }: Framework): number {
-  // These offers need not become optimistic: they are rescinded if the framework does not answer (offers/silence.ts).
+  // The offers of such a framework stay exclusive. If it does not answer, they are rescinded (offers/silence.ts).
   if (capabilities.has(PROMPT_RESPONSES)) return Infinity;
   return offerState.keptMs === null ? EXCLUSIVE_MS : BRIEF_MS;
 }
@@ -62,8 +62,9 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
 }
 
 /**
- * If this offer has been unanswered for `EXCLUSIVE_MS`, records that its framework hoards offers. Offers that are too
- * small for the framework's tasks do not count, since many simple frameworks never answer them.
+ * Marks the offer's framework as a hoarder (`keptMs`) if the offer has been unanswered for `EXCLUSIVE_MS`. A hoarder's
+ * offers stay exclusive only for `BRIEF_MS`. Offers that are too small for the framework's tasks do not count, since
+ * many simple frameworks never answer them.
  */
 export function noteAge({ flow, nowMs }: MasterState, offer: Offer): void {
   if (nowMs < offer.madeMs + EXCLUSIVE_MS || !fitsTask(offer)) return;
@@ -74,9 +75,12 @@ export function noteAge({ flow, nowMs }: MasterState, offer: Offer): void {
 }
 
 /**
- * Records a framework's response to an offer. Offers to a hoarding framework stay exclusive only briefly, and a prompt
- * response can lift that penalty. A decline lifts it immediately. A launch does so only if the framework has not
- * hoarded for `RECENT_MS`, since even hoarders launch promptly when they have work.
+ * Records how quickly a framework has answered an offer. Also clears its mark as a hoarder of offers (`keptMs`) if all
+ * of these hold:
+ * - The answer came within `EXCLUSIVE_MS`.
+ * - The answer is a decline, or the mark is at least `RECENT_MS` old. (Even hoarders launch promptly if they have
+ *   work.)
+ * - The framework holds no other usable offer that is at least as old as the answered one.
  */
 export function noteResponse({ nowMs }: MasterState, answered: Offer, isDecline: boolean): void {
   const { framework, madeMs } = answered;

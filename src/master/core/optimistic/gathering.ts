@@ -1,8 +1,10 @@
 /**
- * Gathering: a client's unanswered offers stay exclusive, up to its fair share. It can thus collect the resources for a
- * large task while other clients launch a stream of small tasks. Gathering stops once the client has held its whole
- * share for 10 s without a launch. It resumes after a launch or REVIVE, and is otherwise retried with exponential
- * backoff. Offers within the guarantee of the client's role stay exclusive in between, too.
+ * Gathering lets a client collect the resources for a large task while other clients launch a stream of small tasks.
+ * The client's unanswered offers stay exclusive, up to its fair share, instead of becoming optimistic.
+ *
+ * A client that has held its whole share for 10 s without a launch must pause gathering. The pause ends with a launch
+ * or REVIVE, or else after an exponential backoff. Offers within the guarantee of the client's role can stay exclusive
+ * even during the pause (see `reviewShares`).
  */
 import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
@@ -16,8 +18,8 @@ const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
 /**
- * When a client retries collecting offers for a large task, the retry ends after this long, even if the client is still
- * below its fair share. Slow frameworks get more time (`extraHoldMs`).
+ * The time limit for gathering that resumes after a backoff. If the client launches nothing in this time, it must back
+ * off again, even if it has not reached its fair share. Slow frameworks get more time (`extraHoldMs`).
  */
 const ATTEMPT_MS = 60_000;
 
@@ -50,8 +52,8 @@ export function gather(state: MasterState, offer: Offer): boolean {
 }
 
 /**
- * Recomputes, from fair shares, how much each client of these frameworks may lock in unanswered offers. The caller must
- * then deduct each client's existing offers from that amount by calling `gather`.
+ * Recomputes, from fair shares, how much each client of these frameworks may gather (keep exclusive in unanswered
+ * offers). The new amount ignores the offers that are already gathered, so the caller must pass them to `gather` again.
  */
 export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framework>): void {
   const { flow, allocator, nowMs } = state;
@@ -79,8 +81,9 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const frameworkIds = present.map(({ id }) => id);
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
   holders.forEach(({ framework, recipient }, at) => {
-    // A client that has asked for resources may need the very agent that an offer locks. A guarantee then locks no
-    // offers; the allocator still keeps its amounts free.
+    // Normally, offers within a role's guarantee stay exclusive. That rule is off if another client has waiting
+    // requests or has sent REVIVE, because that client may need the very agents in those offers. The guarantee is still
+    // protected, by the allocator's headroom.
     const othersWait = demanding.length > 0 || revived.some((other) => other !== recipient);
     review(state, framework, recipient, othersWait ? { ...shares[at]!, guaranteedMilli: 0 } : shares[at]!);
   });
@@ -97,9 +100,9 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
 
   const extraMs = extraHoldMs(state, framework, backoffMs > 0);
 
-  // A client must stop collecting offers once it has held its full fair share for too long without a launch. Schedule a
-  // check for exactly that deadline. If the check ran later, other clients might have taken part of the share, and this
-  // client would appear not to have reached it yet.
+  // `unusedMs` is the time at which the client must stop gathering, having held its whole fair share for too long
+  // without a launch. Schedule a review for exactly that time. By a later review, other clients might have taken part
+  // of the share, and this client would seem never to have reached it.
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS + extraMs;
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
@@ -109,8 +112,8 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
     fromMs = nowMs + backoffMs;
   }
 
-  // If the client could reach its fair share by accepting the optimistic offers that it has, nothing needs to be locked
-  // for it. A slow client is the exception: others might take those resources before it answers.
+  // A client need not gather if its optimistic offers already cover what it lacks of its fair share. A slow client
+  // (`extraMs` > 0) gathers anyway, because others might take those resources before it answers.
   const isCovered = optimisticMilli >= lackingMilli && extraMs === 0;
   const isGathering = nowMs >= fromMs && !isCovered && lackingMilli > 0;
   const leftMilli = Math.max(isGathering ? lackingMilli : 0, guaranteedMilli);
@@ -133,11 +136,12 @@ export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistor
 }
 
 /**
- * The extra time for which a slow framework may keep offers locked while it collects resources for a large task.
- * - If the framework's fastest answer took between 10 and 60 s, it gets that much extra time.
- * - If it has never answered, it may keep its offers until the oldest is a minute old.
+ * The extra time for which a framework may gather offers because it is slow to answer them; 0 for other frameworks.
+ * - If its fastest answer took between 10 and 60 s, the result is that time.
+ * - If it has never answered, the result is Infinity until its oldest offer is a minute old, and 0 afterwards.
  *
- * The first attempt to collect resources is extended only if the framework has tried to launch a task before.
+ * A framework that has never tried to launch a task gets extra time only when it gathers again after a backoff
+ * (`isRepeated`).
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
   const { offerState, offerHistory, offers, optimisticOffers } = framework;
@@ -165,9 +169,9 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
       lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
 
-      // Tolerate a small shortfall: resources are handed out in whole tasks, so another client may always be one task
-      // ahead. The shortfall must be smaller than this offer. It must also be below `extraMilli`, which means that the
-      // client already has more than the weights alone would give it.
+      // The share also counts as reached if only a little is lacking: resources are handed out in whole tasks, so
+      // another client may always be one task ahead. "A little" is less than this offer, and less than `extraMilli`,
+      // the part of the fair share beyond what the weights alone give the client.
       if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }

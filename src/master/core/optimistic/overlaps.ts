@@ -31,8 +31,9 @@ export function availableOn({ allocator, preemption }: MasterState, agent: Agent
 }
 
 /**
- * What would be free on an agent if the other frameworks declined their exclusive offers. Offers that a client is
- * allowed to keep for a large task (`gathered`) still count as taken.
+ * What `framework` could get on an agent: the free resources, plus those in exclusive offers that may soon be declined.
+ * These are the offers to other frameworks (to any, if `framework` is null), and all offers for stated demand. Offers
+ * that a client is gathering for a large task are left out.
  */
 export function obtainable(state: MasterState, agent: Agent, framework: Framework | null): Resources {
   const others = [...agent.offers].filter((offer) => {
@@ -55,9 +56,9 @@ export function takenOffers(state: MasterState, agent: Agent): Offer[] {
 }
 
 /**
- * Checks whether quota allows allocating `amounts` to the role, and returns the excess. An allocation must stay within
- * the role's limit, and leave enough free for other roles' guarantees. The check assumes that all other frameworks
- * decline their exclusive offers.
+ * The part of `amounts` that quota forbids allocating to the role; empty if all is allowed. An allocation must stay
+ * within the role's limit, and leave enough free for other roles' guarantees. Exclusive offers count as free, except
+ * those to `framework`, if one is given.
  */
 export function beyondQuota(
   state: MasterState,
@@ -80,8 +81,8 @@ export function beyondQuota(
 }
 
 /**
- * The amount by which a framework's optimistic offers exceed quota. Offers count together if their roles share a
- * top-level role with `role`.
+ * By how much a framework would exceed quota if it accepted its optimistic offers, less the amounts in `except`. All
+ * offers under the top-level role of `role` count: for `eng/ads`, also those for `eng/web`.
  */
 function heldBeyondQuota(state: MasterState, framework: Framework, role: string, except = NO_QUANTITIES): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
@@ -114,9 +115,11 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
 }
 
 /**
- * Finds offers to replace with one larger offer, because many frameworks cannot combine offers. These are the
- * framework's optimistic offers on the agent, if each is too small for a task. If any of its offers there is large
- * enough, the result is empty, since the framework may be launching a task right now.
+ * Finds fragments: a framework's optimistic offers on the agent that are each too small for a task, and that a new,
+ * large enough offer of `granted` contains. The caller rescinds them, so that the new offer can be sent in one piece;
+ * many frameworks cannot combine offers.
+ *
+ * Returns none if the framework already has a large enough offer on the agent, since it may be launching a task there.
  */
 export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
@@ -133,8 +136,8 @@ export function fragmentsIn(state: MasterState, { framework, agent, role }: Gran
 }
 
 /**
- * Trims a new offer, and returns the excess to the allocator. The framework must be able to accept the new offer
- * together with its optimistic offers, without overcommitting the agent or exceeding quota.
+ * Trims a new offer so that the framework could accept it together with its optimistic offers, without overcommitting
+ * the agent or exceeding quota. Returns what is left to offer, possibly nothing. The rest goes back to the allocator.
  */
 export function trimGrant(state: MasterState, to: Grantee, granted: Resources): Resources {
   const { allocator, nowMs } = state;

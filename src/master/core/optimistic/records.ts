@@ -6,7 +6,10 @@ import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
 
-/** How long an unanswered offer stays exclusive. Frameworks that are known to hoard offers get less time. */
+/**
+ * How long an unanswered offer stays exclusive before it becomes optimistic. A framework that lets this time pass is
+ * said to hoard offers, and its offers get less time from then on (exclusivity.ts).
+ */
 export const EXCLUSIVE_MS = 10_000;
 
 export type AmountsByRole = Map<string, Map<string, number>>;
@@ -54,12 +57,12 @@ export interface WaitingAccept<Offer> {
 
 /** The limits within which a client may keep unanswered offers locked, to collect resources for a large task. */
 export interface Gathering {
-  /** The earliest time at which the client may keep unanswered offers locked to collect resources for a large task. */
+  /** When the client's gathering began or, during a backoff, when it may resume. */
   fromMs: number;
-  /** When the client last lost the right to keep unanswered offers locked, because it launched nothing on them. */
+  /** When the client had to stop gathering because it launched nothing; -Infinity again after a launch or REVIVE. */
   stoppedMs: number;
   /**
-   * How long the client must wait before it may again keep offers locked for a large task; 0 after a launch or REVIVE.
+   * The length of the client's latest pause in gathering. It doubles at each stop; a launch or REVIVE resets it to 0.
    */
   backoffMs: number;
   /** The resource, such as `cpus`, in which the client's fair share is measured. */
@@ -67,8 +70,9 @@ export interface Gathering {
   /** How much more the client may keep in exclusive offers before it has its fair share. */
   leftMilli: number;
   /**
-   * How far the client may exceed its fair share, given that offers cannot be split. The value is negative if the
-   * client must stay below its fair share because clients with smaller shares are waiting.
+   * A correction to `leftMilli`: an offer is gathered only if it has at most `leftMilli + slackMilli`. A positive value
+   * lets the last offer overshoot the fair share, since offers cannot be split. A negative value keeps the client below
+   * its fair share, because clients with smaller shares are waiting.
    */
   slackMilli: number;
   reviewedMs: number;
@@ -95,7 +99,8 @@ export interface OptimisticState<Agent, Framework, Offer> {
   /** The waiting ACCEPT calls of each agent, oldest first. No list is empty. */
   readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
   /**
-   * The agents on which an ACCEPT is waiting for quota. Exclusive offers tie up that quota, possibly on other agents.
+   * The agents on which an ACCEPT waits because it would exceed quota while some exclusive offers are open. Those
+   * offers may be on any agent, so the ACCEPT is retried whenever an exclusive offer is removed.
    */
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
