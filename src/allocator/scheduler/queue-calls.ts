@@ -32,10 +32,10 @@ export class QueueCalls {
   /**
    * Adds or replaces a request, whose `count` may be 0. `open` lists the unanswered offers for the request.
    *
-   * Returns whether those offers are still valid. They are not if the request is new or its task requirements have
-   * changed; the caller must then rescind them. Throws MeteError if the request is invalid.
+   * Returns true if those offers stay valid. Returns false if the request is new or its task requirements have changed;
+   * the caller must then rescind the offers. Throws MeteError if the request is invalid.
    *
-   * REQUIRES: the client asks for nothing outside its queue: it has stated an empty list as its demand.
+   * REQUIRES: the client's stated demand is an empty list, so that all its requests come through its job queue.
    */
   put(
     name: ClientName,
@@ -53,9 +53,7 @@ export class QueueCalls {
     return demandIn(this.state, this.clientOf(name)!, id);
   }
 
-  /**
-   * How many tasks a client wants to start, whether or not it uses a job queue. Null if it has not stated its demand.
-   */
+  /** How many tasks a client wants to start, according to its job queue or stated demand. Null if it has neither. */
   wantedTasks(name: ClientName): number | null {
     const client = this.clientOf(name);
     return client === undefined ? null : wantedTasksOf(this.state, client);
@@ -121,8 +119,8 @@ export class QueueCalls {
   }
 
   /**
-   * The planned start time of a request; null if it has none. If `isPromise` is true, only the request's claim is
-   * consulted, and no estimate is computed.
+   * The planned start time of a request; null if it has none. The time comes from the request's claim, or else from an
+   * estimate. `isPromise` turns the estimate off, so that a request without a claim gives null.
    */
   plannedStart(name: ClientName, id: string, isPromise = false): PlannedStartView | null {
     return viewOf(this.state, this.find(name)?.byId.get(id), isPromise);
@@ -161,8 +159,8 @@ export class QueueCalls {
   }
 
   /**
-   * Why an idle cluster could not run a task of the request in this role; null if it could. `among` restricts the check
-   * to these agent ids. Throws MeteError if the request is invalid.
+   * Checks whether an idle cluster could run one task or gang of the request in this role. Returns null if so, and
+   * otherwise the reason. `among` restricts the check to these agent ids. Throws MeteError if the request is invalid.
    */
   compare(role: string, request: DemandRequest, maxPerAgent?: number, among?: Set<string>): UnmetRequest | null {
     const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));

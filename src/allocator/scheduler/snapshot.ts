@@ -37,9 +37,8 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
 }
 
 /**
- * Creates the claims (resources kept free for waiting requests) for a snapshot from release 0.1, which predates claims.
- * A request gets a claim if it had a promised start time, or if resources were held for it. The scheduler assigns
- * agents to these claims in its first pass.
+ * Upgrades a snapshot from release 0.1, which had no claims. Creates a claim for each request that had a promised start
+ * time, or for which resources were held. The claims have no agents yet; the scheduler chooses them in its first pass.
  */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };

@@ -1,6 +1,6 @@
 /**
- * The scheduler's part of the allocator's state. The rest of the allocator only records changes here. That costs almost
- * nothing while the scheduler has no work (no jobs, and no requests with a duration).
+ * The scheduler's part of the allocator's state. Other allocator code merely notes here what has changed, and the next
+ * pass acts on it. Noting a change costs almost nothing if there are no jobs and no requests with a duration.
  */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -21,8 +21,8 @@ export interface KnownEnd {
 }
 
 /**
- * A start time that was promised to a waiting request, in its stored form. The request and agent ids in this record
- * stay valid after a failover.
+ * A start time that was promised to a waiting request, as it is stored for the next leader. It refers to the request
+ * and the agents by their ids, which stay valid after a failover.
  */
 export interface PromisedStart {
   readonly frameworkId: string;
@@ -56,8 +56,8 @@ export class SchedulerTable {
   /** The indexes of the agents that have changed since the last pass. They are tracked only while a cache exists. */
   readonly changedAgents = new Set<number>();
   /**
-   * For each agent index: the times at which resources in use will become free. Unknown times, empty amounts and empty
-   * lists are never stored.
+   * For each agent index: which resources in use become free, and when. Resources without a known end are not listed.
+   * Elements with empty amounts are removed, and so are agents with an empty list.
    */
   readonly ends = new Map<number, KnownEnd[]>();
   /**
@@ -68,9 +68,10 @@ export class SchedulerTable {
   /** The GPUs of each agent that has several GPU models, by agent index. */
   readonly gpus = new Map<number, readonly Gpu[]>();
   /**
-   * For each role name: when the role's cooldown ends. A request with a claim (resources kept free for it) can start
-   * ahead of a framework with a lower or equal share. To let that framework catch up, the request's role then enters a
-   * cooldown, during which the scheduler promises the role no new start times.
+   * For each role name: the time until which the role's requests get no new promises of a start time.
+   *
+   * This pause (a cooldown) restores fairness. It begins when a claim has let one of the role's requests start ahead of
+   * a framework with a lower or equal share, and gives that framework time to catch up.
    */
   readonly cooldowns = new Map<string, number>();
   /**
@@ -79,7 +80,7 @@ export class SchedulerTable {
    */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
-  /** Built when the first request waits, and dropped once no request has waited for a minute. */
+  /** The scheduler's view of the agents and requests. Null until a request waits, and after a minute without any. */
   cache: SchedulerCache | null = null;
   /**
    * The task classes (groups of equivalent requests) that did not fit in the last pass. They are saved for the
@@ -96,8 +97,8 @@ export class SchedulerTable {
   /** The claims to restore when the cache is next built. */
   savedClaims: readonly ClaimSnapshot[] = [];
   /**
-   * The start times that the previous leader promised to jobs, and that are not fully restored yet: the job has yet to
-   * resubmit its request, or the promised agents have yet to reregister.
+   * The promises inherited from the previous leader whose claims are not fully restored yet. Each waits for its request
+   * to be resubmitted, or for its agents to reregister.
    */
   readonly recovered = new Set<RecoveredPromise>();
   /** Whether quotas, reservations or failing agents have changed since the last pass. */
@@ -109,8 +110,8 @@ export class SchedulerTable {
   /** When `searchesLeft` was last refilled; null before the first refill. */
   renewedMs: number | null = null;
   /**
-   * Finding a start time to promise to a waiting request is costly. This is how many more such searches may run in the
-   * current allocation interval.
+   * How many more times the scheduler may search for a start time to promise in the current allocation interval. These
+   * searches are limited because they are costly.
    */
   searchesLeft = 0;
   nextSerial = 1;

@@ -47,8 +47,8 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
 }
 
 /**
- * Returns the changed clients, and clears that set. A waiting client with offer filters stays in the set, because
- * the scheduler is not notified when a filter expires.
+ * Returns the clients in `changedClients`, and empties that set. A client that has both waiting requests and offer
+ * filters is put back, so that every pass reads it again: the scheduler is not notified when a filter expires.
  */
 function takeClients(state: AllocatorState): Client[] {
   const { scheduler } = state;
@@ -140,8 +140,8 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
   if (changedIds.size > 0) rankRows(cache);
   for (const client of clients) updateStated(state, cache, client);
 
-  // When a task ends, its request may keep the resources on that agent for reuse. Refresh such a request if that agent
-  // was added, removed or changed.
+  // Some requests keep the resources of their ended tasks for reuse (`keepers`). Refresh such a request, even if it has
+  // not changed itself, when an agent on which it keeps resources was added, removed or reconfigured.
   const keepers =
     changedIds.size === 0
       ? []
@@ -158,9 +158,9 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 }
 
 /**
- * Reads the changed agents into the cache. In the result, `changedIds` names the agents that were added, removed or
- * reconfigured. `reshaped` lists the agents whose capacity may have changed. Starting or ending a service counts as a
- * change of capacity, since a service holds its resources indefinitely.
+ * Reads the changed agents into the cache. In the result, `changedIds` has the ids of the agents that were added,
+ * removed or reconfigured. `reshaped` has the rows of the same agents, plus those where a service has started or ended.
+ * A service holds its resources indefinitely, so it too changes what could ever fit on its agent.
  */
 function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;

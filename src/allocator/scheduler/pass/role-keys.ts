@@ -6,7 +6,10 @@ import type { AllocatorState } from '../../state.js';
 import { countedPart } from './open-offers.js';
 import { heldByNode } from './shares.js';
 
-/** Adds resources to a role's total, and returns the role's new sort key. `kinds` lists the resource indexes. */
+/**
+ * Adds the resources of starting tasks to what a role holds, and returns the role's new sort key. `amounts[i]` is the
+ * amount of the resource `kinds[i]`. The additions accumulate from call to call.
+ */
 export type RoleKey = (kinds: readonly number[], amounts: readonly number[]) => number;
 
 /**

@@ -77,8 +77,8 @@ export class Scan {
     }
     this.passed.claimBeforeCycle(this.competitors);
 
-    // If this scan did not try every task class, keep the set of agents with newly freed resources. The next scan must
-    // try the skipped classes on those agents.
+    // A task class that did not fit is retried only on the agents where resources have become free (`opened`). If this
+    // scan skipped some classes, they were not tried on those agents, so keep the agents in the set for the next scan.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
       for (const row of cache.opened) opened.add(row);
@@ -122,8 +122,8 @@ export class Scan {
       return 'deferred';
     }
 
-    // Earlier requests that did not fit may claim these resources first. If any does, return without advancing the
-    // cursor, so that this request searches for agents again.
+    // This request is about to overtake earlier requests that did not fit, so let those claim resources first. A new
+    // claim may cover the agents just found. In that case leave the cursor here, so that this request is tried again.
     if (passed.claimBefore(taskClass, placements)) return 'complete';
 
     const share = shareOfStart(state, cache, entry, amounts);
@@ -146,8 +146,8 @@ export class Scan {
     if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
-    // A user gets only one claim at a time for the same set of agents. This request's claim has just ended, so a
-    // request that was skipped may now get a claim. Rescan the user's queue from the front.
+    // A claim group has only one claim at a time, and this request's claim has just ended. A request of the group that
+    // was skipped earlier may now get the next claim, so go back to the front of the user's queue.
     cursor.at = 0;
     if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';
@@ -171,9 +171,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // A higher-priority task or a restarting service may take a GPU that was claimed for a waiting request. The request
-    // may then face a long wait for another GPU, in which case its claim releases the agent's cpus. Start nothing more
-    // on the agent in this scan, so that the next scan hands out those cpus in fair-share order.
+    // A service or a task of a higher tier may take a special resource, such as a GPU, from a waiting request's claim.
+    // If the claim must then wait indefinitely for another GPU, it stops keeping the agent's cpus and memory free.
+    // Close the agent for this scan, so that the next scan hands out those cpus and memory in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -184,9 +184,9 @@ export class Scan {
   }
 
   /**
-   * Call this when a job's instance gets an offer on an agent. If the job has claimed resources there for restarts, the
-   * claim shrinks by one instance, because the offer now holds those resources. Resources on other agents stay claimed
-   * until the launch.
+   * Uses up one of the request's places (resources kept for a restart) on this agent, if it has one. Call this when the
+   * request gets an offer on the agent: the offer now holds the resources, so they need no claim. The request's places
+   * on other agents stay claimed until the launch.
    */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
@@ -207,7 +207,8 @@ export class Scan {
     const { owner, sinceMs, parts } = claim;
 
     // Thanks to its claim, this request may have overtaken a framework with a lower or equal share. Let that framework
-    // catch up: promise no new start times to the request's role for a while. The pause lasts as long as the claim did.
+    // catch up: promise no new start times to the request's role for a while (a cooldown). The cooldown is as long as
+    // the claim was: after a claim of 10 minutes, it lasts 10 minutes.
     if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }
@@ -217,9 +218,9 @@ export class Scan {
   }
 
   /**
-   * Keeps a long backlog of large jobs moving. When a request starts, its claim ends, and other users normally get the
-   * first chance to claim the agents. But if the same user's next request for those agents has waited for days, that
-   * request gets a claim at once.
+   * Gives a claim to the claim group's next request at once, if that request has waited for days (`isOverdue`). Called
+   * when the group's previous claim has ended with a start. Normally other users would get the first chance to claim
+   * the agents; this exception keeps a long backlog of large jobs moving.
    */
   private passClaimOn(claimGroup: ClaimGroup): void {
     const { state, cache } = this;

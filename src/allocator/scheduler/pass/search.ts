@@ -13,8 +13,8 @@ import { Candidates } from './candidates.js';
 const NOWHERE: readonly Placement[] = [];
 
 /**
- * If less than this fraction of the agents has newly freed resources, sorting those agents is cheaper than picking them
- * out of the sorted list of all agents.
+ * Selects the cheaper way to put the agents with newly freed resources in order. If they are less than this fraction of
+ * all agents, they are sorted. Otherwise they are picked from the list of all agents, which is already sorted.
  */
 const FEW_ROWS = 0.1;
 
@@ -43,7 +43,8 @@ export class AgentSearch {
 
   /**
    * Prevents tasks from starting on these agents until the next scan. Used when a claim releases its agents in the
-   * middle of a scan. Otherwise the agents would go to later requests, ahead of the requests that were already tried.
+   * middle of a scan. The scan is already past the front of the queue, so it would give the agents to requests further
+   * back.
    */
   close(rows: readonly Row[]): void {
     for (const row of rows) {
@@ -192,8 +193,9 @@ export class AgentSearch {
   }
 
   /**
-   * Places a gang with per-agent requirements (`layout`) on as few agents as possible. If the result exceeds the role's
-   * quota, tries the smallest agents instead, since taking a whole agent costs less quota when the agent is small.
+   * Places a gang with per-agent requirements (`layout`) on as few agents as possible. If that exceeds the role's
+   * quota, tries the smallest agents instead. This helps a gang that takes whole agents: it is charged 64 cpus for a
+   * 64-cpu agent, but only 8 for an 8-cpu agent.
    */
   private packGang(taskClass: TaskClass, quotaLeft: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;

@@ -31,8 +31,8 @@ export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
 }
 
 /**
- * The weighted share of a role or client, including its past usage. Only the usable part of an unanswered offer adds to
- * the share; memory without cpus does not (open-offers.ts).
+ * The weighted share of a role or client, including its past usage. Unanswered offers count only as far as tasks could
+ * use them. For example, offered memory adds nothing if no cpus are offered (open-offers.ts).
  */
 export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
   const share = readNode(state, node)[0]!;
@@ -83,7 +83,10 @@ export function shareOfStart(
   return dominantShare(state, named);
 }
 
-/** The dominant share of a user's batch tasks. A framework that sends its own requests counts as a single user. */
+/**
+ * The dominant share of a user's batch tasks. Stated demand has no users (`user` is null), so the share of the whole
+ * client is returned for it.
+ */
 export function shareOfUser(state: AllocatorState, { client, user }: UserQueue): number {
   if (user === null) return withoutRank(shareOfNode(state, client.node), client);
 
@@ -91,7 +94,7 @@ export function shareOfUser(state: AllocatorState, { client, user }: UserQueue):
   return held === undefined ? 0 : dominantShare(state, held);
 }
 
-/** When a task of the user last started or ended. */
+/** When a task of the user last got an offer or ended. -Infinity for stated demand, which has no users. */
 export function servedMsOf({ scheduler }: AllocatorState, { client, user }: UserQueue): number {
   return (user === null ? undefined : scheduler.queues.byClient.get(client)?.users.get(user)?.servedMs) ?? -Infinity;
 }

@@ -31,9 +31,10 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * Returns the agent's free resources that are set aside for these claims. To protect quota guarantees, `surplus` caps
- * the unreserved resources that may be set aside across the cluster. This function deducts the amounts that it takes
- * from `surplus`.
+ * Returns the agent's free resources that are set aside for the claims in `parts`.
+ *
+ * `surplus` is a cluster-wide limit, by kind: the free unreserved resources that quota guarantees do not need. The
+ * result has no more unreserved resources than that. They are subtracted from `surplus`, ready for the next agent.
  */
 export function keptBy(
   { names }: SchedulerCache,

@@ -122,7 +122,8 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // The framework's update may be stale, and count finished tasks as running. Mark those tasks as finished again.
+  // The framework may have sent this update before it learned that some tasks had ended, so `queued.running` may be too
+  // high. `unknown` is the number of such tasks. Record their ends again, because the update has overwritten them.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -131,7 +132,10 @@ export function putRequest(
   return isSame;
 }
 
-/** Adds a validated request to the client's queue. Its running service instances are counted later, by `setFields`. */
+/**
+ * Adds a validated request to the client's queue. The new record's `runningOn` is empty: the caller must then call
+ * `setFields`, which fills it in and adds the resources of running service instances to the totals.
+ */
 export function addRecord(
   state: AllocatorState,
   client: Client,
@@ -213,9 +217,7 @@ export function setFields(state: AllocatorState, record: QueuedRecord, fields: Q
   record.queued = fields;
 }
 
-/**
- * Records that this many waiting tasks were offered resources on the agent. A negative number makes them wait again.
- */
+/** Moves `tasks` of the request's tasks from waiting to offered on this agent. A negative number moves them back. */
 export function countOffer(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
   record.wanted -= tasks;
   const offered = (record.offered.get(agentId) ?? 0) + tasks;
@@ -241,8 +243,9 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
 }
 
 /**
- * Records that a task has finished. If the job limits its parallelism, its next task may now start. The framework
- * requests that task only after the next allocation run, so the freed resources are kept for the job until then.
+ * Records that a task has ended. If the job limits its parallelism, the freed resources are kept for its next task
+ * (`endedOn`). The framework requests that task only after the next allocation run, in which another job could take the
+ * resources.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
   const { isService, isLimited, endedOn, keptFor } = record.queued;
@@ -256,9 +259,11 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
 }
 
 /**
- * Returns a copy of the fields with `ended` fewer running tasks, and with `changes` applied. The tasks' extra resources
- * (`surplus`) are known only as a total, so that total shrinks in proportion. This function runs for every task, so it
- * avoids object spreads, which are slow in Node 20.
+ * Returns a copy of the fields in which `running` is reduced by `ended`, and `changes` is applied.
+ *
+ * `surplus`, which the tasks hold beyond their requested size, is not known per task. So it shrinks in proportion: by a
+ * quarter if 1 of 4 tasks ends. Object spreads are avoided, because they are slow in Node 20 and this runs for every
+ * task.
  */
 function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);

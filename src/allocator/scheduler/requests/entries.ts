@@ -21,7 +21,10 @@ export function statedRequests({ demand, role, framework }: Client): RequestReco
   return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
 }
 
-/** Whether the request needs a task class of its own, because it has per-agent state such as excluded agents. */
+/**
+ * Whether the request needs a task class of its own. It does if another request of the same shape might fit where this
+ * one does not, or the reverse: for example, because this request excludes some agents.
+ */
 export function isUnique(record: RequestRecord): boolean {
   if (!isQueued(record)) return true;
 
@@ -115,8 +118,8 @@ function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
   const taskClass = joinClass(cache, entry, keys);
   if (claim === null) return taskClass;
 
-  // Carry the claim over to the new task class. If an equivalent request is ahead in that class, end the claim, so that
-  // the request ahead can use the resources.
+  // Carry the entry's claim over to the new task class. Only the head of a class may hold a claim. So if another
+  // request is the head, end the claim, which lets the head use the resources.
   taskClass.claimGroup.claim = claim;
   cache.unassigned.add(claim);
   if (taskClass.entries[0] !== entry) endClaim(cache, claim);

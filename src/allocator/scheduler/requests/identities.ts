@@ -8,9 +8,9 @@ import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 
 /**
- * Assigns an identity (serial number and waiting time) to each request with a duration. A request keeps its identity if
- * the framework's previous list had a request with the same id and task requirements. Any other request gets a new
- * identity.
+ * Assigns an identity (serial number and waiting time) to each request with a duration. Each request is looked up in
+ * the framework's previous demand. With the same id and task requirements, it keeps its identity. With the same id but
+ * other requirements, it keeps only its waiting time. Any other request gets a new identity.
  */
 export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
   const { scheduler, clockMs } = state;

@@ -2,9 +2,9 @@
  * When a job's instance ends and will restart, its resources are kept free. These resources are the instance's
  * **place** (docs/run/queue.md, law 8). Only this file changes places. The code for claims and preemption reads them.
  *
- * The job controller sends the ids of a job's running and restarting tasks with each request. A place belongs to the id
- * of the ended task, and lasts as long as the controller sends that id in either list. While the job has an unanswered
- * offer on the same agent, that offer holds the resources instead.
+ * A place is identified by the id of the ended task. Each update of a request lists the task ids that the job
+ * controller regards as running (`runningTasks`) or restarting (`keptFor`). The place ends when its id is in neither
+ * list. While the job has an unanswered offer on the place's agent, the offer holds the resources instead of the place.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 
@@ -29,10 +29,10 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
 }
 
 /**
- * Keeps an ended task's resources for its restart, by adding its agent to `keptOn`. Returns the updated fields.
+ * Returns a request's places after one of its tasks has ended. The task may add a place on its agent, for its restart.
  *
- * If the framework tracks restarts by task id (`keptFor` is set), only tasks in `runningTasks` qualify. Otherwise every
- * task qualifies, and its agent stays in the list until the framework's next update.
+ * If the framework tracks restarts by task id (`keptFor` is set), only a task listed in `runningTasks` gets a place.
+ * Otherwise every task gets a place, which lasts until the framework next updates the request.
  */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,
@@ -46,9 +46,10 @@ export function placesAfterEnd(
 }
 
 /**
- * Decides where resources stay kept for restarts when a framework updates its request. The scheduler (`former`) and the
- * framework (`stated`) each name an agent for every ended task. The scheduler's entry wins; the framework's fills gaps,
- * for example after a failover. `launched` counts the launches since the last update, by agent.
+ * Returns a request's places after the framework has updated the request. It merges the places that the scheduler had
+ * (`former`) with the places in the update (`stated`). If both name an agent for a task, `former` wins. `stated` adds
+ * the places that the scheduler lacks, for example after a failover. `launched` counts the request's launches since the
+ * previous update, by agent id.
  */
 export function placesAfterRequest(former: Places, stated: QueueFields, launched: Map<string, number>): Places {
   const { keptOn, keptFor = [], runningTasks = [] } = stated;

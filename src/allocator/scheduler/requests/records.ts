@@ -27,7 +27,7 @@ export interface QueueFields {
   readonly running: number;
   /** A service runs indefinitely. It comes before batch work of its priority, and is spread over the agents. */
   readonly isService: boolean;
-  /** Whether further tasks become ready when a running one ends, as with a limit on parallelism. */
+  /** Whether the job has further tasks that may start only when a running task ends, as with limited parallelism. */
   readonly isLimited: boolean;
   readonly maxPerAgent: number | null;
   /** The agent of each running task. Tracked only for a service, or if `maxPerAgent` is set. */
@@ -46,8 +46,8 @@ export interface QueueFields {
   /** Whether the tasks are protected from preemption when they start. */
   readonly isProtected?: boolean;
   /**
-   * The agent id of each finished task that the framework still counts as running. The freed resources are kept for the
-   * request's next tasks. Used only if `isLimited` is true.
+   * The agents on which the resources of an ended task are kept for the request's next task. There is one element for
+   * each task that has ended, but that the framework still reports as running. Used only if `isLimited` is true.
    */
   readonly endedOn: readonly string[];
   /** Agents that are used only if no other agent could run a task. */
@@ -80,15 +80,15 @@ export interface QueuedRecord extends RequestRecord {
   count: number;
   queued: QueueFields;
   /**
-   * The number of tasks, by agent id, that are placed but not yet reported as running. Either the framework has not
-   * answered their offer, or it launched them after it last updated the request.
+   * The number of tasks, by agent id, that have got an offer but are not yet counted in `queued.running`. Either the
+   * offer is unanswered, or the framework has launched the task and has not updated the request since.
    */
   readonly offered: Map<string, number>;
   /** How many running or offered tasks currently count towards the user's share. Always 0 for a service. */
   charged: number;
   /**
-   * The extra resources (`queued.surplus`) that currently count towards the user's share. They are remembered so that
-   * they can be subtracted when the request changes.
+   * The value of `queued.surplus` that was last added to the user's resources (`QueueUser.held`); null if there was
+   * none. When the request changes, `recount` subtracts this old value and adds the new one.
    */
   chargedSurplus: ReadonlyMap<string, number> | null;
 }
@@ -122,9 +122,9 @@ export interface Queue {
 export class QueueTable {
   readonly byClient = new Map<Client, Queue>();
   /**
-   * The requests that the scheduler must consider. Each belongs to an active framework, and has either tasks to start
-   * or a claim on its finished tasks' resources. Updates listed in `changed` appear here only after the next cache
-   * update.
+   * The requests that need an entry in the scheduler's cache: their framework is active, and they have tasks to start
+   * or keep the resources of ended tasks. The set is refreshed from `changed` at each cache update, and lags until
+   * then.
    */
   readonly waiting = new Set<QueuedRecord>();
   /** The requests that were added, changed or removed since the scheduler last updated its cache. */

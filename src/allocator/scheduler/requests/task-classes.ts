@@ -1,7 +1,7 @@
 /**
- * Groups waiting requests at three levels, and keeps the groups sorted as requests come and go. A task class holds
- * equivalent requests. A claim group holds the classes that need the same agents. A user queue holds all classes of one
- * user and priority tier.
+ * Keeps the waiting requests sorted as they come and go, in three nested levels. A user queue holds all requests of one
+ * user and tier. Within it, a claim group holds the task classes that need the same agents. A task class holds requests
+ * with the same shape.
  */
 import { insertionPoint } from '../../../base/insertion-point.js';
 import type { SchedulerCache, Entry, TaskClass, ClaimGroup, Shape, UserQueue } from '../model.js';
@@ -22,7 +22,10 @@ function positionOf(taskClass: TaskClass): number {
   return insertionPoint(taskClass.claimGroup.queue.classes, (other) => isBefore(other.entries[0]!, head));
 }
 
-/** Applies `change` to a class's entries, and re-sorts its user's queue. Returns the class's new index in the queue. */
+/**
+ * Applies `change` to a task class's entries, and moves the class to its sorted position in the user's queue. Returns
+ * that index. A class that has become empty is removed from the queue, and the queue's length is returned.
+ */
 function changeEntries(taskClass: TaskClass, change: (entries: Entry[]) => void): number {
   const { entries, claimGroup } = taskClass;
   const { classes } = claimGroup.queue;
@@ -135,7 +138,10 @@ export function reorder(entry: Entry): number {
   });
 }
 
-/** Removes an entry from its class, and drops groups that become empty. Returns the class's new index in its queue. */
+/**
+ * Removes an entry from its task class. The class, its claim group and its user queue are each deleted if they become
+ * empty. Returns the class's new index in the user queue, or the queue's length if the class was deleted.
+ */
 export function leaveClass(cache: SchedulerCache, entry: Entry): number {
   const taskClass = entry.taskClass!;
   entry.taskClass = null;

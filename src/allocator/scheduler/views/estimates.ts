@@ -96,8 +96,7 @@ export class Forecast {
   }
 
   /**
-   * Adds waiting tasks to the simulation if they already have a `start` claim (resources kept free for them). Only
-   * requests that satisfy `isChosen` are included.
+   * Marks the resources that waiting requests have claimed as used in the simulation. `isChosen` selects the requests.
    */
   bookClaims(isChosen: (owner: Entry) => boolean): void {
     for (const { owner, parts, fromMs } of this.cache.claims) {
@@ -125,9 +124,11 @@ export function firstOfQueue({ classes }: UserQueue, most: number): Entry[] {
 }
 
 /**
- * Simulates placing the waiting tasks in scheduling order, and returns their estimated starts. Skips tasks that have
- * already claimed resources. The simulation stops at its work limit, or when `isDone` returns true for the next
- * request. In the latter case, `isReached` is true.
+ * Simulates placing the waiting tasks in scheduling order. Tasks that have already claimed resources are skipped. The
+ * simulation ends early at its work limit, or just before the first request for which `isDone` returns true.
+ *
+ * In the result, `starts` has the estimates by request serial number. `isReached` is true if `isDone` ended the
+ * simulation.
  */
 export function bookInOrder(
   state: AllocatorState,

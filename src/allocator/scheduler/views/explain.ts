@@ -39,7 +39,7 @@ export interface QueueExplanation {
   readonly exceedsLimit: boolean;
   /** The unused part of the quota limit is too small for the request. */
   readonly lacksQuota: boolean;
-  /** The request that blocks this request by having claimed the role's remaining quota. */
+  /** The other request that has claimed the quota which this request needs; null if no claim on quota is in the way. */
   readonly quotaHeldFor: RequestName | null;
   /** No suitable agent has the request's fixed ports. */
   readonly lacksPorts: boolean;
@@ -76,9 +76,8 @@ export interface QueueExplanation {
   /** Whether a short duration would let this request borrow resources that are being kept free for another request. */
   readonly couldBorrow: boolean;
   /**
-   * The agents where a claim (resources kept free for a request) is blocked until a task without a time limit ends.
-   * This normally refers to the request's own claim. If the request has claimed no agents, it refers to a claim whose
-   * resources the request could borrow.
+   * The agents on which a claim cannot be met until a task without a time limit ends. If this request has claimed
+   * agents, its own claim is examined. If not, the claim from which it could borrow is examined (see `couldBorrow`).
    */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */

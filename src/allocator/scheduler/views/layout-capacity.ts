@@ -19,7 +19,7 @@ export interface LayoutCapacity {
   readonly agents: number;
   /** How many tasks fit in total on the largest suitable agents, using at most `maxAgents` agents. */
   readonly capacity: number;
-  /** A lower bound for the total resources of all tasks; null if the tasks do not fit. */
+  /** The minimum that all tasks together would take, given their per-agent requirements; null if they do not fit. */
   readonly least: Quantities | null;
 }
 

@@ -14,7 +14,7 @@ import { withMargin } from '../pass/offers.js';
 import { estimatesOf, isOutOfReach } from './estimates.js';
 
 export interface PlannedStartView {
-  /** The latest time at which the request's first tasks are expected to start, on the allocator's clock. */
+  /** The time by which the request's first tasks are expected to have started, on the allocator's clock. */
   readonly startMs: number;
   /** True if later requests cannot delay the start; false if it is an estimate. */
   readonly isPromised: boolean;
@@ -34,8 +34,8 @@ export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | u
 }
 
 /**
- * Whether request `a` is shown as starting before request `b` of the same user and priority tier. Normally queue order
- * decides. But if both requests need the same agents, a request that has claimed resources comes first.
+ * Whether request `a` is shown as starting before request `b` of the same user and tier. Normally queue order decides.
+ * But if both are in the same claim group, and one of them holds the group's claim, that one comes first.
  */
 export function startsBefore(a: Entry, b: Entry): boolean {
   const { claimGroup } = a.taskClass!;
@@ -56,8 +56,8 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
   const startMs = withMargin(claim);
   const start = {
     startMs,
-    // A promised start time in the past means that a task on the claimed agents should have ended by now. The start
-    // time is then only an estimate.
+    // If the promised time has already passed, a task on the claimed agents has not ended on time. The promise was
+    // missed, so report the time only as an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
     tasks: entry.shape.gangSize,
     rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
@@ -77,8 +77,8 @@ export function startOf(state: AllocatorState, entry: Entry): (Estimate & Planne
 }
 
 /**
- * The planned start time of a request; null if it has none. If `isPromise` is true, only the request's claim is
- * consulted, and no estimate is computed.
+ * The planned start time of a request; null if it has none. The time comes from the request's claim, or else from an
+ * estimate. `isPromise` turns the estimate off, so that a request without a claim gives null.
  */
 export function viewOf(
   state: AllocatorState,

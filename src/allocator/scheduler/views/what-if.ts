@@ -21,7 +21,7 @@ export interface PlanExplanation {
   readonly index: number;
   /** The planned start; null if no start time can be predicted. */
   readonly start: ExplainedStart | null;
-  /** How many requests of the same user and priority tier are ahead of this request. */
+  /** The number of requests that this request waits behind, among those of the same user and tier. */
   readonly behind: number;
   /** The start time with `count` more agents, each of size `total`; null if adding agents gave no earlier start. */
   readonly withAgents: { readonly count: number; readonly total: Resources; readonly startMs: number } | null;
@@ -54,7 +54,8 @@ const GAPS = 5;
 
 /**
  * Selects the request to explain: the request with this id or, without an id, the client's first waiting request. Only
- * requests with a duration are considered.
+ * requests with a duration are considered. Returns null if there is none, or if the selected request is a job that not
+ * even an idle cluster could run.
  */
 function subjectOf(state: AllocatorState, client: Client, id: string | undefined): Entry | null {
   let first: Entry | null = null;
@@ -100,8 +101,9 @@ export function* explainPlan(
   const model = isOutOfReach(cache, subject) ? undefined : modelFor(cache, subject.taskClass!);
 
   /**
-   * Tries hypothetical values, such as shorter durations, and returns the first value that makes the request start
-   * earlier. Yields before each try. The request may start during that pause, so each try looks it up again.
+   * Tries hypothetical values, such as shorter durations. Returns the first value that gives an earlier start than the
+   * planned one, with that start time; null if none does. Yields before each try, so that the caller can pause. The
+   * real request may start during a pause, so each try looks the request up again.
    */
   function* search<T>(
     values: readonly T[],
@@ -222,8 +224,8 @@ function modelFor(cache: SchedulerCache, taskClass: TaskClass): Row | undefined 
 }
 
 /**
- * Counts the requests of the same user and tier that are ahead of this request (`behind`). Also finds the highest
- * priority of any waiting request in the role (`highest`).
+ * Returns how many requests of the same user and tier this request waits behind (`behind`), and the highest priority of
+ * any waiting request in its role (`highest`).
  */
 function standingOf(cache: SchedulerCache, entry: Entry): { behind: number; highest: number } {
   let behind = 0;

@@ -18,7 +18,7 @@ import { totalPingTimeoutMs } from './pings.js';
 /** `MINIMUM_AGENT_VERSION` of Mesos. */
 const MINIMUM_VERSION = [1, 0, 0];
 
-/** Why this master rejects an agent that registers or reregisters. */
+/** The reason to reject an agent that registers or reregisters; null if there is none. */
 export function agentRefusal(state: MasterState, call: Registration): string | null {
   const { masterInfo, requireAgentDomain } = state.settings;
   const version = parseVersion(call.version);
@@ -51,17 +51,18 @@ export function refuseAgent(link: LinkRecord, reason: string, effects: MasterEff
 }
 
 /**
- * Why the allocator cannot manage an agent with these resources; null if it can. This check is repeated after the write
- * to the registry, because other agents may have registered in the meantime.
+ * Why the allocator cannot manage an agent with these resources; null if it can. `agentRefusal` has checked this before
+ * the write to the registry, but agents that registered during the write may have used up the allocator's limits.
  */
 export function totalRefusal({ batches }: MasterState, id: AgentId, total: Resources): string | null {
   return refusalOf(() => batches.checkAgent(id, { total }));
 }
 
 /**
- * Creates the record of an agent, or returns null if the agent cannot be admitted. The master shuts down an agent whose
- * resources no longer cover its stored reservations and volumes. If the allocator rejects the agent, the master only
- * closes the connection, so the agent keeps its tasks running and retries.
+ * Creates the record of an agent. Returns null if the agent cannot be admitted, which happens in two cases.
+ *
+ * If its resources no longer cover its stored reservations and volumes, the agent is shut down. If the allocator cannot
+ * manage its resources, only its connection is closed, so the agent keeps its tasks running and retries.
  */
 export function createAgent(
   state: MasterState,

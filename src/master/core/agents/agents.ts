@@ -1,6 +1,7 @@
 /**
- * Adding and connecting agents. An agent that loses its connection is disconnected, not unreachable: it gets no offers,
- * keeps the tasks of frameworks with checkpointing, and may reregister within a timeout.
+ * Adds and connects agents. An agent that loses its connection is at first only disconnected, and becomes unreachable
+ * if it does not reregister within a timeout. Meanwhile its resources are not offered. Its tasks are kept if their
+ * framework has set `checkpoint`, and are reported as lost otherwise.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { LinkId } from '../../../base/core.js';
@@ -65,8 +66,9 @@ export function totalWith(plain: Resources, checkpointed: Resources): Resources 
 }
 
 /**
- * The total resources of a registering agent. Failed devices are left out, unless the agent's reservations need them.
- * Throws MeteError if the agent's resources do not cover its reservations and volumes.
+ * The total resources of a registering agent, without its failed devices. If the working resources alone do not cover
+ * the agent's reservations and volumes, the failed devices are counted too. Throws MeteError if even that is too
+ * little.
  */
 export function registeredTotal({ agentInfo, workingResources }: Registration, checkpointed: Resources): Resources {
   const working = workingResources === undefined ? null : resourcesFromMessages(workingResources);
@@ -207,8 +209,8 @@ export function reregisterTimer(agent: Agent): string {
 }
 
 /**
- * Forgets the agent's connection. Other machines that asked for the same agent id may be waiting to learn whether this
- * agent is alive. They are disconnected too, which makes them register again without a backoff.
+ * Forgets the agent's connection. Also disconnects the claimants of the agent's id that were waiting to learn whether
+ * that connection is alive. Being disconnected makes a claimant register again without a backoff.
  */
 export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.link = null;

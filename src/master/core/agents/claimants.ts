@@ -22,7 +22,10 @@ export interface Claimant {
    * give up the id.
    */
   stage: 'probing' | 'refused' | 'chosen' | 'dismissed';
-  /** While probing: how many more pongs the id's current holder must send to prove that it is still alive. */
+  /**
+   * How many more pongs the agent that holds the id must send to prove that it is alive. The last of them answers the
+   * ping that was sent when the claimant arrived. Used only in the stage `probing`.
+   */
   awaitedPongs: number;
 }
 

@@ -1,8 +1,10 @@
 /**
- * After a failover, the new leader collects the completed tasks from its agents, for task lists and the history. In
- * Mesos, agents send all their completed tasks when they reregister. To keep the failover fast, this master waits for a
- * pause in the reregistrations, asks a few agents at a time, and divides `maxReportedTasks` among the agents. Some
- * agents are asked immediately, because the job controller needs their reports before it can launch tasks.
+ * After a failover, the new leader collects the completed tasks from its agents, for task lists and the history.
+ *
+ * In Mesos, agents send all their completed tasks when they reregister. To keep the failover fast, this master asks for
+ * them later: it waits for a pause in the reregistrations, and then asks a few agents at a time. Each agent may report
+ * an equal part of `maxReportedTasks`. The exception is agents whose reports the job controller needs before it can
+ * launch tasks: they are asked at once (`isUrgent`).
  */
 import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
@@ -21,7 +23,10 @@ import { validateCompletedTasks } from '../validation/agents.js';
 import { volumesOn } from './record.js';
 import { placementOf, takeOverPast } from './reported-tasks.js';
 
-/** While agents are still reregistering, the master asks for completed tasks only after a pause of this length. */
+/**
+ * While some agents have yet to reregister, the master asks for completed tasks only once no agent has reregistered for
+ * this long.
+ */
 const PAUSE_MS = 1000;
 
 /** The time between two batches of requests for completed tasks. */
@@ -30,8 +35,8 @@ const STEP_MS = 50;
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
 /**
- * This many agents are asked for their completed tasks as soon as they reregister. If the registry was restored from an
- * old backup, their reports will usually reveal that by naming jobs that the registry does not know.
+ * The first agents to reregister, up to this number, are asked for their completed tasks at once. The purpose is to
+ * detect a registry that was restored from an old backup: the reports then usually name jobs that the registry lacks.
  */
 const FIRST_AGENTS = 20;
 

@@ -17,8 +17,8 @@ export function awaitDevices(state: MasterState, agent: Agent): void {
   const isKnown = agent.devices !== undefined;
   agent.devices = undefined;
 
-  // Avoid calling the allocator if possible. For speed, new agents are added to the allocator in batches, and any other
-  // allocator call flushes the current batch early (allocator-batches.ts).
+  // Call the allocator only if it may have old GPUs to forget, or the agent has several models. For speed, new agents
+  // are added to the allocator in batches, and this call would flush the current batch early (allocator-batches.ts).
   const gpus = models.map((model) => ({ model, isFree: false }));
   if (isKnown || gpus.length > 1) state.allocator.queue.setGpus(agent.id, gpus);
 }

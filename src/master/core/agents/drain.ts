@@ -67,8 +67,8 @@ export function movesItself({ extras }: Task): boolean {
 }
 
 /**
- * The deadline for frameworks to move their tasks off a draining agent; the remaining tasks are then killed. After a
- * failover, the period starts again when the agent reregisters.
+ * The deadline for frameworks to move their tasks off a draining agent; the remaining tasks are then killed. The
+ * deadline counts from the start of the drain or, after a failover, from the agent's reregistration.
  */
 export function moveDeadlineMs({ nowMs }: MasterState, { startedMs, info: { config } }: Draining): number {
   return (startedMs ?? nowMs) + (config.maxGracePeriodMs ?? MOVE_MS);

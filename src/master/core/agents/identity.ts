@@ -27,10 +27,12 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 }
 
 /**
- * Whether a work directory descends from the directory that last registered this agent id. Each work directory keeps a
- * history of random identity tokens (`lineage`), which must contain the token that the master has stored. Old tokens
- * drop out of the history, so a token that predates the whole history is accepted too. The master can have such an old
- * token after its registry was restored from a backup.
+ * Whether a work directory is the one that last registered this agent id, or a later state of it. `token` is the
+ * identity token that the master stored for the id, and `lineage` has the directory's most recent tokens.
+ *
+ * The directory must have been registered for at least as many minutes as the master has stored, and must have `token`.
+ * A token that is older than all those in `lineage` counts as present, because directories drop their old tokens. The
+ * master can have such an old token after its registry was restored from a backup.
  */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
@@ -58,8 +60,9 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   if (isAtLastAddress(state, id, link, call)) return true;
   if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
 
-  // A registration adds one token, and no more until a master accepts it. So a directory that is further ahead has held
-  // the id after this record was stored, as after a restore. It may have deleted volumes since.
+  // Skip the comparison of volumes below if the master's record is outdated, as after a restore from a backup: the
+  // agent may have deleted volumes since. A directory adds a token only after a master has accepted the previous one.
+  // So if the record has token 5 and the directory has token 7, a master accepted token 6, and the record is outdated.
   if (lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1) return true;
 
   // Matching identity tokens are not enough: a clone of the work directory has the same tokens, but lacks any volume
@@ -158,8 +161,8 @@ export function dropClaimant(state: MasterState, link: LinkId, effects: MasterEf
 }
 
 /**
- * Handles an agent's pong. Another machine (a claimant) may have asked for this agent's id. If the ping was sent after
- * that request, the pong proves that the agent is still alive, so the claimant is refused.
+ * Counts an agent's pong, and refuses each claimant of the agent's id for which the pong proves the agent alive. Only
+ * the answer to a ping that was sent after the claimant arrived is such proof.
  */
 export function refuseClaimantsOnPong({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
   if (claimants.size === 0) return;
@@ -228,7 +231,8 @@ export function resolveConflict(
     disconnectAgent(state, agent, effects);
   }
 
-  // Remove the old agent's record before the chosen machine takes over its id. Otherwise the master would treat that as
-  // a reconnect and send the old agent's list of volumes, and the machine would delete its own volumes.
+  // Remove the agent's record before the chosen machine takes over the id. Otherwise the master would mistake the
+  // chosen machine for the previous holder, and send it that holder's list of volumes. The chosen machine would then
+  // delete its own volumes.
   removeAgent(state, agent, 'an operator has given its id to another machine', null, effects);
 }

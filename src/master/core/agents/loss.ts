@@ -127,11 +127,11 @@ export interface Loss {
 }
 
 /**
- * Removes a task because its agent is lost, and sends the framework a status with the state given in `lost`.
+ * Removes a task because its agent is lost, and sends the framework a status with the state `lost`.
  *
- * If the task has already ended, the status normally has the real terminal state instead. However, an unreachable agent
- * may return and deliver its pending statuses in order. So for an unreachable agent, the terminal state is used only if
- * it has already been sent to the framework.
+ * A task that has already ended is reported with its real terminal state instead, such as TASK_FINISHED. There is one
+ * exception: if the agent is only unreachable, and the framework has not been sent that terminal state yet, `lost` is
+ * used. The agent may still return, and deliver the task's pending statuses in order.
  */
 export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;

@@ -40,8 +40,8 @@ export class OutageWatch {
   /** The agents that have fallen silent in the current outage; empty if there is no outage. */
   readonly agents = new Map<AgentId, OutageStage>();
   /**
-   * The agents of the outage that have been unreachable for too long. Service discovery lists their instances only if
-   * the service has no healthy instance.
+   * The agents of the outage that have been unreachable for `outageListingTimeoutMs` or longer. Service discovery lists
+   * their instances only if the service has no healthy instance.
    */
   readonly expired = new Set<AgentId>();
   /** A counter that is incremented whenever `agents` or `expired` changes. */
@@ -140,9 +140,9 @@ export class OutageWatch {
   }
 
   /**
-   * Marks agents as expired if they have been unreachable for too long, so that service discovery stops listing their
-   * instances. Expiry is suspended while agents are reconnecting after a long partition. Otherwise only the first agent
-   * to return would be listed, and its instances would get all the traffic.
+   * Updates `expired`: the agents that have been unreachable for so long that service discovery stops listing their
+   * instances. When one of them returns, the network is probably healing, so no agent counts as expired for
+   * `returnTimeMs`. Otherwise only the instances of the first agent to return would be listed, and get all the traffic.
    */
   private expire(nowMs: number): void {
     const { agents, unreachableAgents, settings } = this.master;
