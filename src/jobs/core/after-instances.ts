@@ -3,9 +3,9 @@
  * blocked instance and gets one at its release, so a new leader blocks exactly those that were blocked.
  */
 import type { InstanceCondition } from '../../protocol/messages/job.js';
-import { isMet, resultOf, VERBS } from './after.js';
+import { isMet, isResultUnknown, resultOf, VERBS } from './after.js';
 import { hasIndex } from './policies.js';
-import type { ControllerState, Job } from './state.js';
+import { type ControllerState, isGivenUp, type Job } from './state.js';
 
 export interface Obstacle {
   readonly condition: InstanceCondition;
@@ -23,9 +23,12 @@ export interface Results {
   ofJob(): boolean | null;
 }
 
-/** Whether an index has succeeded; null if it has not ended. One that a stop cut short has failed. */
+/** Whether an index has succeeded; null until its end is known. One that a stop cut short has failed. */
 function resultOfIndex({ instances, stored }: Job, index: number): boolean | null {
-  const phase = instances.get(index)?.phase;
+  const instance = instances.get(index);
+  if (instance !== undefined && isGivenUp(instance)) return null;
+
+  const phase = instance?.phase;
   if (phase === 'succeeded') return true;
 
   const hasFailed = phase === undefined ? stored.stopped === true : phase === 'failed' || phase === 'stopped';
@@ -37,7 +40,7 @@ function resultsOf(job: Job): Results {
     hasIndex: (index) => hasIndex(job.stored.spec, index),
     isRunning: (index) => job.instances.get(index)?.phase === 'running',
     ofIndex: (index) => resultOfIndex(job, index),
-    ofJob: () => resultOf(job),
+    ofJob: () => (isResultUnknown(job) ? null : resultOf(job)),
   };
 }
 

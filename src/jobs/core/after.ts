@@ -7,7 +7,16 @@ import { ownValue } from '../../base/fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Input, Inputs } from '../../protocol/stored/jobs.js';
 import { countOf, isService } from './policies.js';
-import { amend, type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf, latestSpecOf } from './state.js';
+import {
+  amend,
+  type ControllerState,
+  isBetweenRuns,
+  isGivenUp,
+  isOver,
+  type Job,
+  lastRunOf,
+  latestSpecOf,
+} from './state.js';
 
 type Condition = NonNullable<JobSpec['after']>[string];
 
@@ -85,6 +94,13 @@ export function resultOf(job: Job): boolean | null {
   return failed === 0 && (stopped !== true || wasComplete(succeeded, countOf(spec)));
 }
 
+/** Whether an instance of the latest run was given up (lost-runs.ts). Its agent may still report a success. */
+export function isResultUnknown({ stored, counts, instances }: Job): boolean {
+  if (stored.spec.schedule === undefined || counts.failed === 0) return false;
+
+  return [...instances.values()].some(isGivenUp);
+}
+
 /** Whether a stopped job counts as succeeded: the stop came after the success of all its instances. */
 export function wasComplete(succeeded: number, count: number): boolean {
   return succeeded > 0 && succeeded >= count;
@@ -100,6 +116,10 @@ function hasStarted({ counts, instances, isHeld }: Job): boolean {
 function resultFor({ after = {} }: JobSpec, job: Job): boolean | null {
   const { name } = job.stored.spec;
   if (!Object.hasOwn(after, name)) return null;
+
+  // A follower of a failure may undo the run, so it must not start after one that may have succeeded.
+  if (after[name] === 'failed' && isResultUnknown(job)) return null;
+
   return resultOf(job) ?? (after[name] === 'started' && hasStarted(job) ? true : null);
 }
 
@@ -170,6 +190,10 @@ export function unmetCondition(state: ControllerState, job: Job): string | null 
     if (!state.jobs.has(name)) {
       const result = input === undefined ? '' : `; it had ${input.succeeded ? 'succeeded' : 'failed'}`;
       return `waits for job ${name}, which no longer exists${result}`;
+    }
+
+    if (condition === 'failed' && isResultUnknown(state.jobs.get(name)!)) {
+      return `waits for job ${name} to fail; its last run may have succeeded on an unreachable agent`;
     }
 
     const hint = input?.succeeded === false ? `, which has failed: mete retry ${name}` : '';

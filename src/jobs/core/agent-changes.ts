@@ -9,7 +9,7 @@ import { cancelMoves } from './drains.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy } from './instances.js';
 import { startIfDue } from './lifecycle.js';
-import { expireLostRun } from './lost-runs.js';
+import { endTasksOfGoneAgents, expireLostRun } from './lost-runs.js';
 import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
 import { adoptAllFindings } from './restore/adoption.js';
@@ -41,6 +41,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
     if (mayHaveLost && isService(job.stored.spec)) replaceLost(state, job, effects);
     if (list.areAbsentOverdue === true && job.healthy > 0) unlistAbsent(state, job, list);
     expireLostRun(state, job, effects);
+    endTasksOfGoneAgents(state, job, list.gone, effects);
     if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
 
     if (job.stored.spec.everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);

@@ -1,7 +1,5 @@
 /** The agent of a run that was given up (lost-runs.ts) may still report its real end. That counts until the next run. */
-import { ownValue } from '../../base/fields.js';
 import { isTerminal, type TaskStatus } from '../../protocol/messages/task.js';
-import { followersOf } from './after.js';
 import { causeOf } from './ended-task.js';
 import { excuseFailure, excuseTimeouts, keepGangsTogether } from './gang.js';
 import { newTask } from './instances.js';
@@ -9,31 +7,25 @@ import type { EndOfTask } from './ranges.js';
 import { ownerIn } from './restore/findings.js';
 import { announceRun } from './runs.js';
 import { reopenRun } from './schedule.js';
-import { type ControllerState, hasResult, isBetweenRuns, type Job } from './state.js';
+import { type ControllerState, hasResult, isBetweenRuns, isGivenUp } from './state.js';
 
-/** The master also sends terminal statuses when it has lost an agent. Only those of agents have a uuid. */
+/**
+ * Statuses of agents have a uuid. The master also sends terminal statuses when it has lost an agent; they count only if
+ * an operator has said that the agent is gone.
+ */
 function isRealEnd({ state, uuid }: TaskStatus): boolean {
-  return state === 'TASK_FINISHED' || uuid !== undefined;
-}
-
-/** A follower that waited for the failure may have undone the run, so the failure then stands. */
-function isFailureHandled(state: ControllerState, job: Job): boolean {
-  const { name } = job.stored.spec;
-  return followersOf(state, job).some(({ isHeld, stored: { spec, inputs } }) => {
-    return !isHeld && ownValue(spec.after, name) === 'failed' && ownValue(inputs, name)?.used === true;
-  });
+  return state === 'TASK_FINISHED' || state === 'TASK_GONE_BY_OPERATOR' || uuid !== undefined;
 }
 
 /** Returns whether the status is such an end. REQUIRES: no instance has its task. */
 export function takeLateResult(state: ControllerState, status: TaskStatus, end: EndOfTask): boolean {
   const owner = isTerminal(status.state) ? ownerIn(status.taskId) : null;
   const instance = owner && state.jobs.get(owner.name)?.instances.get(owner.index);
-  if (instance?.phase !== 'failed' || instance.ended?.taskId !== status.taskId) return false;
+  if (instance?.ended?.taskId !== status.taskId) return false;
 
-  const { job, isCancelled, ended } = instance;
-  const { spec, stopped } = job.stored;
-  if (spec.schedule === undefined || ended.cause !== 'timeout' || isCancelled || stopped === true) return false;
-  if (ended.givenUp !== true || !isRealEnd(status) || isFailureHandled(state, job)) return false;
+  const { job, ended } = instance;
+  const { spec } = job.stored;
+  if (spec.schedule === undefined || !isGivenUp(instance) || !isRealEnd(status)) return false;
 
   // The same task ends a second time, which must not count as a restart.
   instance.ended = ended.restarts === undefined ? null : { ...ended, restarts: ended.restarts - 1 };

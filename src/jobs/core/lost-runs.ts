@@ -6,11 +6,15 @@
 import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
 import { msOf, timeLimitMsOf } from '../../framework/task/core/template.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
+import { isResultUnknown } from './after.js';
 import { noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { describeEnd, setPhase } from './instances.js';
+import { takeLateResult } from './late-results.js';
 import { isAgentLost } from './lost-agents.js';
 import { waitsForAgents } from './policies.js';
+import type { EndOfTask } from './ranges.js';
 import { type ControllerState, hasTask, type Job, type LaunchedInstance, mayRun } from './state.js';
 import { taskEnded } from './statuses.js';
 import { timerOf } from './timers.js';
@@ -39,6 +43,23 @@ export function expireLostRun(state: ControllerState, job: Job, effects: Control
     else giveUp(state, instance, effects);
   }
   if (nextMs < Infinity) effects.push({ type: 'SetTimer', timer: timerOf('expire', name), atMs: nextMs });
+}
+
+/** Ends the given-up tasks of agents that are marked gone. A new leader does not know them, so it sends no status. */
+export function endTasksOfGoneAgents(
+  state: ControllerState,
+  job: Job,
+  gone: ReadonlySet<AgentId>,
+  effects: ControllerEffects,
+): void {
+  if (gone.size === 0 || !isResultUnknown(job)) return;
+
+  const end: EndOfTask = (instance, task, status) => taskEnded(state, instance, task, status, effects);
+  for (const { ended } of job.instances.values()) {
+    if (ended === null || !gone.has(ended.agentId)) continue;
+
+    takeLateResult(state, { taskId: ended.taskId, state: 'TASK_GONE_BY_OPERATOR' }, end);
+  }
 }
 
 /** The task may have succeeded, so a job whose indices must not run twice gets no retry. */

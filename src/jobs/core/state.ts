@@ -424,3 +424,10 @@ export function requestIdOf(instance: Instance): string {
 export function hostOf({ hostnames, unreachable }: ControllerState, agentId: AgentId): string {
   return hostnames.get(agentId) ?? unreachable.get(agentId)?.hostname ?? agentId;
 }
+
+/** Whether an instance has failed only because its agent was unreachable, and its real end would still count. */
+export function isGivenUp({ phase, ended, isCancelled, job }: Instance): boolean {
+  if (phase !== 'failed' || isCancelled || job.stored.stopped === true) return false;
+
+  return ended?.givenUp === true && ended.cause === 'timeout';
+}

@@ -314,15 +314,40 @@ test('a late reboot excuses the failure of another rank, but not its timeout', (
   }
 });
 
-test('a run starts the followers of only one result', () => {
-  const on = givenUp('finish', 'succeeded', 'failed');
-  on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
-  on.advance(200_000);
+for (const [end, event, result] of [
+  ['finish', 'returns', 'succeeded'],
+  ['fail', 'returns', 'failed'],
+  ['finish', 'is marked gone', 'failed'],
+] as const) {
+  for (const field of ['after', 'afterInstances']) {
+    test(`with ${field}, followers learn that a given-up run has ${result} only when its agent ${event}`, () => {
+      const once = { restart: 'never', requeue: false, labels: ends(end, 20_000) } as const;
+      const on = running(1, { ...once, schedule: '0 3 1 1 *', timeout: '1mins' });
+      for (const name of ['succeeded', 'failed']) {
+        const condition = field === 'after' ? { web: name } : [{ job: 'web', state: name }];
+        on.create({ name, restart: 'never', [field]: condition });
+      }
+      on.call({ type: 'RESTART', name: 'web' });
+      on.advance(5000);
 
-  on.network.healAll();
-  on.advance(200_000);
-  assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web', 'failed']]);
-});
+      const { agentId } = on.infos()[0];
+      on.network.cut('master', 'a1');
+      on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+      on.advance(200_000);
+      assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web']]);
+      if (field === 'after') assert.match(on.job('failed').message, /may have succeeded/);
+
+      on.failOver();
+      on.advance(5000);
+      assert.deepEqual(on.started(), ['web']);
+
+      if (event === 'returns') on.network.healAll();
+      else on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
+      on.advance(200_000);
+      assert.deepEqual([on.job().last_run?.state, on.started()], [result.toUpperCase(), ['web', result]]);
+    });
+  }
+}
 
 test('a new leader names the host of an unreachable agent', () => {
   const on = running(1, VOLUME);
