@@ -40,6 +40,18 @@ for (const [pattern, request, script] of [
   });
 }
 
+for (const [ignoreFile, pattern, matches] of [
+  ['gen/.meteignore', 'deep/', ['./gen/deep/b.cjs']],
+  ['.meteignore', 'gen/deep/', ['./gen/deep/b.cjs']],
+  ['gen/.meteignore', '*', []],
+  ['.meteignore', 'gen/', []],
+  ['.meteignore', 'gen/deep/b.cjs', []],
+] as const) {
+  test(`./NAME/deep/b.cjs has ${matches.length} matches with ${pattern} in ${ignoreFile}`, (t) => {
+    assert.deepEqual(matchesOf(moduleBeside(t, ignoreFile, pattern), ['./', '/deep/b.cjs']), matches);
+  });
+}
+
 test('an ignored subfolder that the request does not name stays at home', (t) => {
   assert.deepEqual(matchesOf(moduleBeside(t, '.meteignore', 'gen/*\ndeep/'), ['./gen/', '']), ['./gen/a.js']);
 });

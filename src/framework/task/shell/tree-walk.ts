@@ -38,7 +38,10 @@ export interface WalkOptions {
   readonly keepsLinks: boolean;
   /** What becomes of the entries that `.meteignore` names; default: they are left out. */
   readonly ignored?: 'left-out' | 'marked' | 'sent';
-  /** Paths in the named folder. The patterns of `.meteignore` that would exclude one of them do not apply at all. */
+  /**
+   * Paths in the named folder. The patterns of `.meteignore` that would exclude one of them do not apply at all. No
+   * pattern excludes a folder whose name is a part of one.
+   */
   readonly allowedPaths?: readonly string[] | undefined;
   /** Leaves out an entry unseen, by its name in the sandbox. */
   readonly omits?: (name: string) => boolean;
@@ -216,7 +219,8 @@ export class TreeWalk {
     const own = lstatSync(pathOf(path));
     const isLink = own.isSymbolicLink();
     const isFolder = isLink ? orElse(() => statSync(pathOf(path)).isDirectory(), false) : own.isDirectory();
-    const isExcluded = folder.isIgnored || isIgnored(folder.rules, part, isFolder);
+    const isAllowed = isFolder && this.options.allowedPaths?.some((one) => one.split('/').includes(part)) === true;
+    const isExcluded = folder.isIgnored || (!isAllowed && isIgnored(folder.rules, part, isFolder));
     if (isExcluded && this.leavesOut) return null;
 
     this.options.observe?.(path);
