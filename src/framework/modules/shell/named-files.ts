@@ -76,7 +76,7 @@ export function matchesOf(module: string, request: Request): string[] {
   const allowedPaths = isSpecific ? scriptsSpelledBy(request.join(ANY_NAME).slice(prefix.length)) : undefined;
   const scripts = filesIn(folder, allowedPaths).filter((name) => SCRIPT.test(name));
 
-  const takesData = isSpecific && !staysAtHome(folder, true, module);
+  const takesData = isSpecific && !SCRIPT.test(request.at(-1)!) && !staysAtHome(folder, true, module);
   const data = takesData ? filesIn(folder).filter((name) => dataName.test(name)) : [];
 
   return [...scripts, ...data].map((name) => prefix + name).filter((name) => pattern.test(name));

@@ -42,6 +42,9 @@ const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled, usesCach
   return Object.assign(load, outer, { resolve: Object.assign(resolve, outer.resolve) });
 })`;
 
+/** A script without these words cannot use its `require`, so it needs no copy of `REQUIRE`. */
+const MAY_REACH_REQUIRE = /\b(?:require|eval|arguments)\b/;
+
 const BESIDE = "(String(request).startsWith('.') ? new globalThis.URL(request, __metePlace.url).href : request)";
 /** The space before the parenthesis keeps the build of mete from taking this text for an import of its own. */
 const IMPORT = `var __mete_import = /* @__PURE__ */ ((bundled) => (request, options) =>
@@ -119,7 +122,9 @@ export async function ownCode(path: string, given: string, project: OwnCodeOptio
 
   const parts: string[] = [];
   if (isScript) parts.push(`globalThis.meteShareModule?.(${JSON.stringify(pathToFileURL(path).href)}, module);`);
-  if (isSloppy || has('require')) {
+  if (isSloppy && !MAY_REACH_REQUIRE.test(text)) {
+    parts.push(`var ${REPLACEMENTS.require} = require;`);
+  } else if (isSloppy || has('require')) {
     parts.push(`${REQUIRE}(require, ${tableOf(path, loads, 'require', takesMatches)}, ${usesCache});`);
   }
   if (imports.length > 0) parts.push(`${IMPORT}(${tableOf(path, loads, 'import', takesMatches)});`);

@@ -32,10 +32,11 @@ const PLACE_DEPENDENT = [
 ];
 
 function manifestOf(folder: string): Manifest {
-  return orElse(
-    () => parseLimitedJson(readFileSync(join(folder, 'package.json'), 'utf8'), MAX_VALUES.item) as Manifest,
-    {},
-  );
+  // Most folders have no manifest, and the error of a failed read costs far more than this check.
+  const path = join(folder, 'package.json');
+  if (!existsSync(path)) return {};
+
+  return orElse(() => parseLimitedJson(readFileSync(path, 'utf8'), MAX_VALUES.item) as Manifest, {});
 }
 
 /** Whether a package builds or loads native code. It finds that relative to its own files. */
