@@ -66,8 +66,8 @@ const ALL = {
     ],
     [
       '--peers',
-      'compare calls or command-tasks with other programs, such as Ray, instead. They are installed in a temporary ' +
-        "directory, or kept in METE_PEERS_DIR; needs Linux, Python and Debian's apt-get",
+      'compare calls, command-tasks or submissions with other programs, such as Ray, instead. They are installed ' +
+        "in a temporary directory, or kept in METE_PEERS_DIR; needs Linux, Python and Debian's apt-get",
     ],
     [
       '--against COMMIT',
