@@ -41,12 +41,12 @@ export function ping(state: MasterState, agent: Agent, effects: MasterEffect[]):
 }
 
 /** Whether the agent is connected, but has missed its latest ping. */
-export function isSilent({ link, pingTimeouts }: Agent): boolean {
+export function missesPings({ link, pingTimeouts }: Agent): boolean {
   return link !== null && pingTimeouts > 0;
 }
 
 export function isOutOfContact(agent: Agent): boolean {
-  return agent.link === null || isSilent(agent);
+  return agent.link === null || missesPings(agent);
 }
 
 export function pong(agent: Agent): void {

@@ -17,7 +17,7 @@ interface OffersEvent {
    * How many of the offers cost the client no tokens. These are the offers of a whole event, which have a separate rate
    * limit (whole-events.ts).
    */
-  paid: number;
+  prepaid: number;
 }
 
 /**
@@ -39,7 +39,7 @@ export class Events {
     let event = this.byRecipient.get(recipient);
     if (event === undefined) {
       const tokens = this.state.flow.budget.base === Infinity ? Infinity : recipient.bucket.tokens;
-      event = { allowed: eventLimit(this.state, recipient, tokens), offered: 0, paid: 0 };
+      event = { allowed: eventLimit(this.state, recipient, tokens), offered: 0, prepaid: 0 };
       this.byRecipient.set(recipient, event);
     }
     return event;
@@ -70,9 +70,9 @@ export class Events {
     const { flow, nowMs } = state;
     const { steering } = state.allocator;
 
-    for (const [recipient, { allowed, offered, paid }] of this.byRecipient) {
+    for (const [recipient, { allowed, offered, prepaid }] of this.byRecipient) {
       const { bucket, client } = recipient;
-      flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + paid);
+      flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + prepaid);
 
       // When shares are equal, the allocator prefers the client with the fewest past allocations (grants). Count all
       // offers in this event as one grant. Otherwise a client that got 500 offers would lose ties for a long time.

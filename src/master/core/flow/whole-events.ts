@@ -148,7 +148,7 @@ export function offerWhole(state: MasterState, events: Events, cycle: SteeredCyc
   const count = event.offered - offered;
   const costMs = (2 * 1000 * Math.max(count, visited / STRETCH)) / flow.budget.base;
   flow.sweptMs = Math.max(flow.sweptMs, nowMs - steering.intervalMs) + costMs;
-  event.paid += count;
+  event.prepaid += count;
   sweep.sweptMs = nowMs;
   sweep.hasSeenAll = false;
   return count;

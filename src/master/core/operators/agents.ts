@@ -9,7 +9,7 @@ import type { MasterState } from '../state.js';
 import { isKnownAgent, lastInfoOf, volumesOn } from '../agents/record.js';
 import { claimantsOf, type Claimant } from '../agents/claimants.js';
 import { resolveConflict } from '../agents/identity.js';
-import { isSilent } from '../agents/pings.js';
+import { missesPings } from '../agents/pings.js';
 import { isChanging } from '../agents/transitions.js';
 import { hostPort } from '../../../base/host-port.js';
 
@@ -133,7 +133,7 @@ function lossOfOnlyCopy(
       return `The machine to keep lacks the volume ${lost}; keep ${printPlace(machine)}, which has it`;
   }
 
-  const isAway = kept === holder && (agent?.link == null || isSilent(agent));
+  const isAway = kept === holder && (agent?.link == null || missesPings(agent));
   const present = claimants.find(({ volumes }) => volumes.length > 0);
   if (!isAway || present === undefined) return null;
 

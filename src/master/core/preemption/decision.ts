@@ -7,7 +7,7 @@ import { containsQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { amountsFor } from '../../../resources/task-resources.js';
-import { isSilent } from '../agents/pings.js';
+import { missesPings } from '../agents/pings.js';
 import { hasMaxExecutors } from '../offers/offers.js';
 import type { Agent, Offer, Task } from '../state.js';
 import { Candidates, type Search, type Site } from './candidates.js';
@@ -144,7 +144,7 @@ function* suitable(
 ): Generator<Suited> {
   const { state, preemption, outlook } = search;
   const suited = (agent: Agent): Suited[] => {
-    const value = isSilent(agent) || hasMaxExecutors(state, agent) ? null : view.placeOf(agent.id);
+    const value = missesPings(agent) || hasMaxExecutors(state, agent) ? null : view.placeOf(agent.id);
     return value === null ? [] : [{ agent, value }];
   };
   const isPromising = (task: Task): boolean => {

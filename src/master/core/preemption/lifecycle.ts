@@ -3,7 +3,7 @@
  * ends early if the waiting tasks no longer need it.
  */
 import type { Shortage } from '../../../allocator/preemption/shortages.js';
-import { isSilent } from '../agents/pings.js';
+import { missesPings } from '../agents/pings.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
 import { info, warn } from '../send.js';
@@ -115,7 +115,7 @@ function isRefused({ cause, rooms }: Preemption): boolean {
  */
 function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number): void {
   const isLost = ({ agent, resources }: Room): boolean =>
-    state.agents.get(agent.id) !== agent || !agent.active || isSilent(agent) || !agent.total.contains(resources);
+    state.agents.get(agent.id) !== agent || !agent.active || missesPings(agent) || !agent.total.contains(resources);
   releaseRooms(state, preemption, preemption.rooms.filter(isLost));
 
   const { gang, wanted } = preemption.shortage.request;

@@ -5,7 +5,7 @@
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../protocol/master-responses.js';
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
-import { isSilent } from '../../agents/pings.js';
+import { missesPings } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
 import { isBusy } from '../../flow/records.js';
 import { isPreempting, preemptionReasons } from '../../preemption/views.js';
@@ -276,7 +276,7 @@ function missingTasks({ recoveredAgents: { size } }: MasterState): ReasonJson[] 
 }
 
 function silentAgents({ agents }: MasterState): ReasonJson[] {
-  const hosts = [...agents.values()].filter(isSilent).map(({ info }) => info.hostname);
+  const hosts = [...agents.values()].filter(missesPings).map(({ info }) => info.hostname);
   if (hosts.length === 0) return [];
   const text = `no answer to pings from ${namesText(hosts)}; tasks there may neither start nor end`;
   return [{ reason: 'silent', agents: hosts.length, text }];

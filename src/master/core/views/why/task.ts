@@ -5,7 +5,7 @@
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
 import { isTerminal } from '../../../../protocol/messages/task.js';
-import { isSilent } from '../../agents/pings.js';
+import { missesPings } from '../../agents/pings.js';
 import { victimText } from '../../preemption/views.js';
 import type { Framework, Task } from '../../state.js';
 import { seconds } from '../json.js';
@@ -71,7 +71,7 @@ function liveReason(
   if (task.agent !== null && task.agent.link === null) {
     return ['disconnected', `waits for its agent ${host}, which is disconnected`];
   }
-  if (task.agent !== null && isSilent(task.agent)) {
+  if (task.agent !== null && missesPings(task.agent)) {
     return ['silent', `may be running, but its agent ${host} does not answer pings`];
   }
   switch (task.state) {
