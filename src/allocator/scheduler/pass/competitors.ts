@@ -147,8 +147,11 @@ export class Competitors {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // The bound below does not hold in two cases. With priorities, a competitor may come first whatever its share. With
-    // hierarchical DRF, a competitor's share may be negative once its unanswered offers are subtracted.
+    // The sum below assumes that shares alone decide the order, and that none is negative. Return Infinity, which makes
+    // the caller do the exact check, if either assumption may fail:
+    // - With priorities, a competitor may come first whatever its share.
+    // - Hierarchical DRF may count only part of what a role holds. `shareOfNode` still subtracts all offered resources
+    //   that tasks cannot use, so its result may be negative.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;

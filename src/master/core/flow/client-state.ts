@@ -131,8 +131,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // Request an allocation cycle now, since the client may be waiting for offers. The exception is a client that comes
-    // from `holding`, is unlikely to use offers, and whose last OFFERS event was not full.
+    // Request an allocation cycle now, since the client may be waiting for offers. If its own unanswered offers had
+    // blocked it (the state `holding`), do so only if its last OFFERS event was full or its framework is busy.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
