@@ -3,7 +3,7 @@
  * blocked instance and gets one at its release, so a new leader blocks exactly those that were blocked.
  */
 import type { InstanceCondition } from '../../protocol/messages/job.js';
-import { isMet, isResultUnknown, resultOf, VERBS } from './after.js';
+import { isMet, resultOf, VERBS } from './after.js';
 import { hasIndex } from './policies.js';
 import { type ControllerState, isGivenUp, type Job } from './state.js';
 
@@ -40,7 +40,7 @@ function resultsOf(job: Job): Results {
     hasIndex: (index) => hasIndex(job.stored.spec, index),
     isRunning: (index) => job.instances.get(index)?.phase === 'running',
     ofIndex: (index) => resultOfIndex(job, index),
-    ofJob: () => (isResultUnknown(job) ? null : resultOf(job)),
+    ofJob: () => resultOf(job),
   };
 }
 

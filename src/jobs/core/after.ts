@@ -82,11 +82,12 @@ function isNameRecurring(state: ControllerState, name: string): boolean {
   return job !== undefined && isRecurring(state, job.stored.spec);
 }
 
-/** Whether a job, or its latest run, has succeeded; null if it has not ended. One that a stop cut short has failed. */
+/** Whether a job, or its latest run, has succeeded; null until that is known. One that a stop cut short has failed. */
 export function resultOf(job: Job): boolean | null {
   const { spec, stopped } = job.stored;
   if (spec.schedule !== undefined) {
-    const run = isBetweenRuns(job) ? lastRunOf(job) : undefined;
+    // Followers may undo a run or clean up after it, so they wait while it may still succeed or be retried.
+    const run = isBetweenRuns(job) && !isResultUnknown(job) ? lastRunOf(job) : undefined;
     return run === undefined ? null : run.state === 'SUCCEEDED';
   }
   if (!isOver(job) || (isService(spec) && stopped !== true)) return null;
@@ -116,10 +117,6 @@ function hasStarted({ counts, instances, isHeld }: Job): boolean {
 function resultFor({ after = {} }: JobSpec, job: Job): boolean | null {
   const { name } = job.stored.spec;
   if (!Object.hasOwn(after, name)) return null;
-
-  // A follower of a failure may undo the run, so it must not start after one that may have succeeded.
-  if (after[name] === 'failed' && isResultUnknown(job)) return null;
-
   return resultOf(job) ?? (after[name] === 'started' && hasStarted(job) ? true : null);
 }
 
@@ -192,8 +189,8 @@ export function unmetCondition(state: ControllerState, job: Job): string | null 
       return `waits for job ${name}, which no longer exists${result}`;
     }
 
-    if (condition === 'failed' && isResultUnknown(state.jobs.get(name)!)) {
-      return `waits for job ${name} to fail; its last run may have succeeded on an unreachable agent`;
+    if (isResultUnknown(state.jobs.get(name)!)) {
+      return `waits for job ${name} to ${VERBS[condition]}; an unreachable agent has the result of its last run`;
     }
 
     const hint = input?.succeeded === false ? `, which has failed: mete retry ${name}` : '';

@@ -5,7 +5,6 @@ import { excuseFailure, excuseTimeouts, keepGangsTogether } from './gang.js';
 import { newTask } from './instances.js';
 import type { EndOfTask } from './ranges.js';
 import { ownerIn } from './restore/findings.js';
-import { announceRun } from './runs.js';
 import { reopenRun } from './schedule.js';
 import { type ControllerState, hasResult, isBetweenRuns, isGivenUp } from './state.js';
 
@@ -39,10 +38,6 @@ export function takeLateResult(state: ControllerState, status: TaskStatus, end: 
     keepGangsTogether(state);
   }
 
-  if (isBetweenRuns(job) && (job.counts.failed === 0 || !hasResult(instance))) {
-    reopenRun(state, job);
-    // A follower that has started on the end of the run must not run a second time.
-    announceRun(state, job, 'new-job');
-  }
+  if (isBetweenRuns(job) && (job.counts.failed === 0 || !hasResult(instance))) reopenRun(state, job);
   return true;
 }

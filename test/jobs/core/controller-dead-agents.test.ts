@@ -189,17 +189,17 @@ for (const failsOver of [false, true]) {
     on.network.cut('master', 'a1');
     on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
     on.advance(200_000);
-    assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web', 'cleanup']]);
+    assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web']]);
 
     if (failsOver) on.failOver();
     on.network.healAll();
     on.advance(200_000);
-    assert.deepEqual([on.job().last_run?.state, on.started()], ['SUCCEEDED', ['web', 'cleanup', 'report']]);
+    assert.deepEqual([on.job().last_run?.state, on.started().sort()], ['SUCCEEDED', ['cleanup', 'report', 'web']]);
   });
 }
 
 /** A scheduled run whose only agent is cut off beyond its time limit. Each follower is named as its condition. */
-function givenUp(end: 'finish' | 'fail', ...conditions: ('succeeded' | 'failed')[]): ControlledCluster {
+function givenUp(end: 'finish' | 'fail', ...conditions: ('succeeded' | 'ended')[]): ControlledCluster {
   const labels = ends(end, 20_000);
   const on = running(1, { labels, restart: 'on-failure', retries: 2, schedule: '0 3 1 1 *', timeout: '1mins' });
   for (const name of conditions) on.create({ name, restart: 'never', after: { web: name } });
@@ -227,6 +227,26 @@ for (const [end, reboots, result, started] of [
     assert.deepEqual([on.job().last_run?.state, on.started()], [result, started]);
   });
 }
+
+test('a follower of any end starts after the late retries of a run that was given up', () => {
+  const on = givenUp('fail', 'ended');
+  on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+  on.advance(200_000);
+
+  on.network.healAll();
+  on.advance(300_000);
+  assert.deepEqual(on.started(), ['web', 'web', 'web', 'ended']);
+});
+
+test('if the agent of a given-up run never returns, the next run continues the chain', () => {
+  const on = givenUp('finish', 'ended');
+  on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+  on.advance(200_000);
+
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(60_000);
+  assert.deepEqual(on.started(), ['web', 'web', 'ended']);
+});
 
 /** A scheduled gang whose ranks, on a1 and a2, have just started. */
 function scheduledGang(spec: Partial<JobSpec>): ControlledCluster {
@@ -335,7 +355,7 @@ for (const [end, event, result] of [
       on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
       on.advance(200_000);
       assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web']]);
-      if (field === 'after') assert.match(on.job('failed').message, /may have succeeded/);
+      if (field === 'after') assert.match(on.job('failed').message, /an unreachable agent has the result/);
 
       on.failOver();
       on.advance(5000);
