@@ -79,6 +79,7 @@ function compiledByNode(path: string, text: string, imports: readonly Load[]): s
 
   return `var __meteText = new (meteCreateRequire(__metePlace.url)('node:module'))('');
     __meteText._compile(${JSON.stringify(wrapped)}, __mete_require.resolve.paths('./')[0] + ${name});
+    module.require ??= __mete_require;
     __meteText.exports.call(exports, exports, __mete_require, module, __filename, __dirname${more});`;
 }
 
