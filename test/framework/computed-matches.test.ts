@@ -43,9 +43,9 @@ for (const [pattern, request, script] of [
 for (const [ignoreFile, pattern, matches] of [
   ['gen/.meteignore', 'deep/', ['./gen/deep/b.cjs']],
   ['.meteignore', 'gen/deep/', ['./gen/deep/b.cjs']],
-  ['gen/.meteignore', '*', []],
+  ['gen/.meteignore', 'deep/*', ['./gen/deep/b.cjs']],
+  ['gen/.meteignore', '*.cjs', ['./gen/deep/b.cjs']],
   ['.meteignore', 'gen/', []],
-  ['.meteignore', 'gen/deep/b.cjs', []],
 ] as const) {
   test(`./NAME/deep/b.cjs has ${matches.length} matches with ${pattern} in ${ignoreFile}`, (t) => {
     assert.deepEqual(matchesOf(moduleBeside(t, ignoreFile, pattern), ['./', '/deep/b.cjs']), matches);

@@ -72,7 +72,7 @@ export function matchesOf(module: string, request: Request): string[] {
   const dataName = request.at(-1)!.endsWith('.txt') ? /\.(?:txt|json)$/ : /\.json$/;
 
   // Generated code is often ignored. A pattern that excludes the script whatever name is computed (`gen/*`, `*.js`)
-  // would make every call fail, so it does not apply. A pattern that picks some of the scripts may protect a secret.
+  // would make every call fail, so it does not apply. A pattern that picks some computed names may protect a secret.
   const allowedPaths = isSpecific ? scriptsSpelledBy(request.join(ANY_NAME).slice(prefix.length)) : undefined;
   const scripts = filesIn(folder, allowedPaths).filter((name) => SCRIPT.test(name));
 

@@ -40,7 +40,7 @@ export interface WalkOptions {
   readonly ignored?: 'left-out' | 'marked' | 'sent';
   /**
    * Paths in the named folder. The patterns of `.meteignore` that would exclude one of them do not apply at all. No
-   * pattern excludes a folder whose name is a part of one.
+   * pattern excludes a file or folder whose name is a part of one.
    */
   readonly allowedPaths?: readonly string[] | undefined;
   /** Leaves out an entry unseen, by its name in the sandbox. */
@@ -219,7 +219,7 @@ export class TreeWalk {
     const own = lstatSync(pathOf(path));
     const isLink = own.isSymbolicLink();
     const isFolder = isLink ? orElse(() => statSync(pathOf(path)).isDirectory(), false) : own.isDirectory();
-    const isAllowed = isFolder && this.options.allowedPaths?.some((one) => one.split('/').includes(part)) === true;
+    const isAllowed = this.options.allowedPaths?.some((one) => one.split('/').includes(part)) === true;
     const isExcluded = folder.isIgnored || (!isAllowed && isIgnored(folder.rules, part, isFolder));
     if (isExcluded && this.leavesOut) return null;
 
