@@ -85,7 +85,9 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
       return [n, a, (function () { return typeof this; })(), (await import('./list.js')).default, "require(a)"];
     };`,
   ],
-  'hidden-require.cjs': ["module.exports = () => module['require']('node:path').sep;"],
+  'hidden-require.cjs': [
+    "module.exports = () => [module['req' + 'uire']('node:path').sep, module['require']('./package.json')];",
+  ],
   'sloppy-package.mjs': ["import old from 'old'; export default () => old();"],
   'generated.cjs': ['module.exports = (name) => require(`./generated/${name}`);', 'a'],
   'pattern.cjs': ["'use strict'; module.exports = (name) => [require(`./formats/${name}`), require('./list')];", 'csv'],

@@ -45,6 +45,9 @@ const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled, usesCach
 /** A script without these words cannot use its `require`, so it needs no copy of `REQUIRE`. */
 const MAY_REACH_REQUIRE = /\b(?:require|eval|arguments)\b/;
 
+/** `module.require` or `module['require']` with a request that begins with a literal, which the bundler must follow. */
+const MODULE_REQUIRE = /(?<![\w$.])module(?:\.require|\[['"`]require['"`]\])(?=\(\s*['"`])/g;
+
 const BESIDE = "(String(request).startsWith('.') ? new globalThis.URL(request, __metePlace.url).href : request)";
 /** The space before the parenthesis keeps the build of mete from taking this text for an import of its own. */
 const IMPORT = `var __mete_import = /* @__PURE__ */ ((bundled) => (request, options) =>
@@ -114,7 +117,7 @@ export async function ownCode(path: string, given: string, project: OwnCodeOptio
   const source = given.replace(/^\uFEFF?#!/, '//');
   const isScript = /\.c?js$/.test(path) && orElse(() => Boolean(compileFunction(source)) && isCommonJs(path), false);
   const isSloppy = isScript && !isStrict(source);
-  const text = isSloppy ? source.replace(/(?<![\w$.])module\.(?=require\(['"])/g, '') : source;
+  const text = isSloppy ? source.replace(MODULE_REQUIRE, 'require') : source;
 
   const usesCache = isScript && project.clearsCache && /\brequire\.(?:cache|resolve)\b/.test(text);
   const loads = await loadsIn(path, text, isSloppy || usesCache ? 'all' : 'late');
