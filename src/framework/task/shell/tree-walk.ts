@@ -40,7 +40,7 @@ export interface WalkOptions {
   readonly ignored?: 'left-out' | 'marked' | 'sent';
   /**
    * Paths in the named folder. The patterns of `.meteignore` that would exclude one of them do not apply at all. No
-   * pattern excludes a file or folder whose name is a part of one.
+   * pattern excludes a file or folder whose name is a segment of one of these paths.
    */
   readonly allowedPaths?: readonly string[] | undefined;
   /** Leaves out an entry unseen, by its name in the sandbox. */
