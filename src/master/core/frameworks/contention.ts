@@ -1,5 +1,5 @@
 /**
- * Tells lease holders whether other frameworks are waiting for resources. A lease holder is a Node program that runs
+ * Notifies lease holders whether other frameworks wait for resources. A lease holder is a Node program that runs
  * its function calls in leases. While others wait, it gives up its leases and idle executors early. It does so
  * voluntarily; only preemption takes resources by force.
  */

@@ -74,7 +74,7 @@ function lastEndOf(planned: readonly Offer[]): number {
 }
 
 /**
- * Tells the allocator by when each launched task with a time limit will free its resources. Until now, the allocator
+ * Records in the allocator the deadline of each launched task with a time limit. Until now, the allocator
  * has assumed one end time for everything in the offers (`offeredMs`). That time still applies to the resources of
  * executors, which have no time limit.
  */
@@ -126,7 +126,7 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
 }
 
 /**
- * Removes a task's deadline from the scheduler. For a task of a job, also tells the job queue that the task no longer
+ * Removes a task's deadline from the scheduler. For a job's task, also notifies the job queue that the task no longer
  * runs. Call it before the task's resources are released. `hasEnded` is true if the task has reached a terminal state.
  */
 export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
