@@ -15,7 +15,16 @@ const run = promisify(execFile);
 
 /** The commit of the first release. */
 export const FIRST_RELEASE = 'ef16e7d';
-export const RELEASES = [FIRST_RELEASE, 'afc21326', '5ecaead9', '1b99fe18', '8aa533b5', 'd5a9dc66', '3f7dd5c2'];
+export const RELEASES = [
+  FIRST_RELEASE,
+  'afc21326',
+  '5ecaead9',
+  '1b99fe18',
+  '8aa533b5',
+  'd5a9dc66',
+  '3f7dd5c2',
+  '400325b5',
+];
 
 const PROGRAM = `#!/usr/bin/env node
 const [, , command, ...rest] = process.argv;

@@ -23,8 +23,8 @@ import { postgresPrograms } from './postgres.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
-/** 0.4.0 */
-const FORMER_RELEASE = '3f7dd5c2';
+/** 0.5.0 */
+const FORMER_RELEASE = '400325b5';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
