@@ -3,6 +3,7 @@
  * rule is tested on a planted breach.
  */
 import tseslint from 'typescript-eslint';
+import { noComputedTimes } from './scripts/lib/lint-timers.mjs';
 
 const knownSafeCalls = [{ from: 'package', package: 'node:test', name: ['test', 'it', 'describe', 'suite'] }];
 
@@ -46,6 +47,13 @@ export default tseslint.config(
       '@typescript-eslint/return-await': 'error',
       '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
     },
+  },
+  {
+    files: ['src/**'],
+    // The browser's code imports nothing from base, and takes no times from users.
+    ignores: ['src/clients/ui/**'],
+    plugins: { mete: { rules: { 'no-computed-times': noComputedTimes } } },
+    rules: { 'mete/no-computed-times': 'error' },
   },
   // Tests need no type annotations. The rules that find mistakes, such as a promise that is not awaited, still apply.
   {

@@ -46,6 +46,14 @@ export function durationPattern(): string {
 /** Maximum delay of Node's timers, 24 days. A timer with a longer one would expire at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/**
+ * The nearest delay that Node accepts, for a timer that is not started here: that of a socket, of a library, or of a
+ * pause in a loop. A deadline needs `startTimer` or `timeoutSignal`, which do not end after 24 days.
+ */
+export function timerMs(ms: number): number {
+  return ms > 0 ? Math.min(Math.ceil(ms), MAX_TIMER_MS) : 0;
+}
+
 /** Examples for error messages. */
 export const DURATION_EXAMPLES = '500ms, 15s, 10m or 1.5h';
 

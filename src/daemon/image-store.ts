@@ -1,6 +1,6 @@
 /** Opens the image store of a machine from its configuration. */
 import { join, resolve } from 'node:path';
-import { MAX_TIMER_MS } from '../base/duration.js';
+import { startInterval } from '../base/long-timer.js';
 import { diskSpace } from '../platform/system/disk-space.js';
 import type { AgentConfiguration } from './settings/agent-settings.js';
 import { canSwitchUser } from '../containers/launch/users.js';
@@ -82,8 +82,8 @@ export async function openAgentImages(
     collect: (request) => opened.collect({ ...request, excluded: [...kept, ...(request?.excluded ?? [])] }),
   };
   const collect = collectorOf(store, config, log);
-  const intervalMs = Math.min(config.imageGcConfig?.intervalMs ?? MAX_TIMER_MS, MAX_TIMER_MS);
-  const timer = setInterval(() => void collect([]), intervalMs).unref();
+  const intervalMs = config.imageGcConfig?.intervalMs ?? Infinity;
+  const timer = startInterval(() => void collect([]), intervalMs).unref();
   return {
     ...store,
     async prepare(request, signal) {

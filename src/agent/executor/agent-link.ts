@@ -6,6 +6,7 @@
 import { nextBackoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
+import { startTimer } from '../../base/long-timer.js';
 import { decodeFrame, encodeFrames } from '../../protocol/codec/codec.js';
 import { shortenMessage } from '../../protocol/messages/long-messages.js';
 import type { ExecutorCall, ExecutorEvent } from '../../protocol/messages/messages.js';
@@ -82,7 +83,7 @@ export function openAgentLink(options: AgentLinkOptions): AgentLink {
     link = null;
     if (closed) return;
     options.onDown(reason);
-    timer = setTimeout(connect, pauseMs * (0.5 + Math.random() / 2));
+    timer = startTimer(connect, pauseMs * (0.5 + Math.random() / 2));
     pauseMs = nextBackoffMs(pauseMs, options.maxBackoffMs * PART_OF_BACKOFF);
   };
 

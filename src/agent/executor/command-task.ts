@@ -4,6 +4,7 @@
  * Facts: Mesos' command executor.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerMs } from '../../base/duration.js';
 import { startTimer } from '../../base/long-timer.js';
 import { exitOfError } from '../../base/start-error.js';
 import { atMost } from '../../base/wait.js';
@@ -207,7 +208,9 @@ class CommandTask implements TaskHandle {
   private async leaveTime(process: LaunchedProcess, launch: Launch): Promise<void> {
     const leftMs = (): number => (this.killAtMs ?? 0) - performance.now();
     if (leftMs() > 0) await atMost(leftMs(), process.gone);
-    while (this.isHolder && leftMs() > 0 && stepsOf(launch).length > 0) await sleep(Math.min(leftMs(), STEP_POLL_MS));
+    while (this.isHolder && leftMs() > 0 && stepsOf(launch).length > 0) {
+      await sleep(timerMs(Math.min(leftMs(), STEP_POLL_MS)));
+    }
   }
 
   private armKill(): void {

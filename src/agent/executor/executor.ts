@@ -314,7 +314,7 @@ export class Executor {
     }
     const timeoutMs = this.ending === null ? DEFAULT_LAST_ACKNOWLEDGEMENTS_MS : LAST_ACKNOWLEDGEMENTS_MS;
     this.stopLeaving();
-    this.lastTimer = setTimeout(() => {
+    this.lastTimer = startTimer(() => {
       if (!this.waitsForAgent()) this.leave(code);
     }, timeoutMs);
   }

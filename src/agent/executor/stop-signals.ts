@@ -1,5 +1,6 @@
 /** Signals that shut down an executor or a command host like a request of its agent. */
 import { statSync } from 'node:fs';
+import { startTimer } from '../../base/long-timer.js';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Time for the exit itself, after the grace period. */
@@ -11,7 +12,7 @@ const MARGIN_MS = 1000;
  */
 export function onStopSignals(shutdown: (name: string) => void, graceMs: number): () => void {
   const stop = (name: string): void => {
-    setTimeout(() => process.exit(1), graceMs + MARGIN_MS).unref();
+    startTimer(() => process.exit(1), graceMs + MARGIN_MS).unref();
     shutdown(name);
   };
   for (const name of SIGNALS) process.on(name, stop);

@@ -4,6 +4,7 @@
  */
 import { basename, join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { resourceLimits } from '../../containers/amounts.js';
 import {
   type Cgroups,
@@ -102,7 +103,7 @@ export function createResizer(options: Resizable): (change: Resize) => void {
   };
   return ({ containerId, shrinks = false }) => {
     if (shrinks) {
-      if (shrunk.size === 0) setTimeout(resizeAll, shrinkDelayMs, shrunk).unref();
+      if (shrunk.size === 0) startTimer(() => resizeAll(shrunk), shrinkDelayMs).unref();
       shrunk.add(containerId);
     } else {
       if (grown.size === 0) setImmediate(resizeAll, grown);

@@ -2,6 +2,7 @@
  * Finds tasks that listen on ports of the agent that they do not hold. Containers with a network of their own may use
  * any port. Facts: `network/ports` of Mesos.
  */
+import { startInterval } from '../../base/long-timer.js';
 import { portsOf, readListening } from '../../containers/processes/listening-ports.js';
 import { hasPort } from '../../containers/port-mappings.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
@@ -42,6 +43,6 @@ export function checkPorts(enforces: boolean, { state, members, push, now, warn 
 /** Starts the watch. Returns a function that ends it. */
 export function watchPorts(limits: PortLimits | undefined, options: PortsWatchOptions): () => void {
   if (limits === undefined) return () => undefined;
-  const timer = setInterval(() => checkPorts(limits.enforces, options), limits.intervalMs).unref();
+  const timer = startInterval(() => checkPorts(limits.enforces, options), limits.intervalMs).unref();
   return () => clearInterval(timer);
 }

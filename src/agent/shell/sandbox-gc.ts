@@ -13,6 +13,7 @@ import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
+import { startTimer } from '../../base/long-timer.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import { LOGS_SUFFIX, logsOf } from '../../containers/sandbox/log-folder.js';
 import { runTool } from '../../containers/sandbox/tool.js';
@@ -255,7 +256,7 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
 
   const pollIn = (waitMs: number): void => {
     clearTimeout(timer);
-    if (!closed) timer = setTimeout(() => void poll(), waitMs);
+    if (!closed) timer = startTimer(() => void poll(), waitMs);
   };
 
   return {

@@ -1,5 +1,6 @@
 /** Watches the disk quota and the logs of running executors, and the number of sandboxes of services. */
 import { dirname } from 'node:path';
+import { startTimer } from '../../base/long-timer.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import type { CoreAccess } from './core-access.js';
 import { checkDiskQuotas } from './disk-quota.js';
@@ -40,7 +41,7 @@ export function watchSandboxes(
     }
     if (!hasEnded) arm();
   };
-  const arm = (): void => void (timer = setTimeout(() => void poll(), limits.intervalMs).unref());
+  const arm = (): void => void (timer = startTimer(() => void poll(), limits.intervalMs).unref());
   arm();
   return () => {
     hasEnded = true;

@@ -2,6 +2,7 @@
 import { counted } from '../../base/counted.js';
 import { MeteError } from '../../base/errors.js';
 import { groupBy } from '../../base/group-by.js';
+import { timeoutSignal } from '../../base/long-timer.js';
 import { printableCell } from '../../base/printable.js';
 import type { AgentListJson } from '../../protocol/master-responses.js';
 import { releaseOf } from '../columns/agents.js';
@@ -38,7 +39,7 @@ export async function printClusterVersions(flags: ClientFlags, context: CommandC
   try {
     if (!isNamed && !context.environment['METE_MASTER'] && contextOf(flags, context) === null) return;
 
-    const first = clientOf(flags, context, '--master', AbortSignal.timeout(timeoutMs));
+    const first = clientOf(flags, context, '--master', timeoutSignal(timeoutMs));
     context.out(printableCell(masterLine((await first('/version')) ?? {})));
 
     // The master responds, and the list of a large cluster takes a while.

@@ -4,6 +4,7 @@
  * so a killed process leaves the terminal usable.
  */
 import { createLogUpdate } from 'log-update';
+import { startTimer } from '../../base/long-timer.js';
 
 export interface LiveDisplay {
   /** Whether lines are redrawn; if not, callers may print less. */
@@ -38,7 +39,7 @@ const DEFAULT_ROWS = 24;
 
 const REAL_CLOCK: LiveClock = {
   after(milliseconds, run) {
-    const timer = setTimeout(run, milliseconds).unref();
+    const timer = startTimer(run, milliseconds).unref();
     return () => clearTimeout(timer);
   },
 };

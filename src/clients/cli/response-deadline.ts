@@ -1,4 +1,5 @@
 /** Limits the pauses of HTTP responses, not the whole: lists of large clusters and directories take long. */
+import { startTimer } from '../../base/long-timer.js';
 import type { HttpResponse } from '../../platform/tls/fetch.js';
 
 /** Aborts a request after a time, or with `cancel`. */
@@ -21,7 +22,7 @@ export function deadlineAfter(timeoutMs: number, cancel?: AbortSignal): Deadline
     signal: controller.signal,
     start: () => {
       stop();
-      timer = setTimeout(() => controller.abort(new Error('timeout')), timeoutMs);
+      timer = startTimer(() => controller.abort(new Error('timeout')), timeoutMs);
       cancel?.addEventListener('abort', abort);
       if (cancel?.aborted === true) abort();
     },

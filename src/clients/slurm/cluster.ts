@@ -1,5 +1,6 @@
 /** Requests to the master. They are repeated while it does not respond, since clients take an error for a lost job. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import { ownUser } from '../../base/own-user.js';
 import type { JobRecord, JobRecordsJson } from '../../protocol/job-records.js';
@@ -24,7 +25,7 @@ export async function* attempts(signal?: AbortSignal): AsyncGenerator<number> {
   const startMs = Date.now();
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
     yield Date.now() - startMs;
-    await sleep(pauseMs, undefined, { signal });
+    await sleep(timerMs(pauseMs), undefined, { signal });
   }
 }
 

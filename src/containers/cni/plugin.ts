@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createBackoff } from '../../base/backoff.js';
+import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { DEFAULT_PATH } from '../launch/command.js';
@@ -72,7 +73,7 @@ export async function runPlugin(...call: Parameters<typeof runOnce>): Promise<ob
       return await runOnce(...call);
     } catch (error) {
       if ((error as MeteError).code !== 'UNAVAILABLE' || attempt === MAX_ATTEMPTS) throw error;
-      await pause(backoff.next());
+      await pause(timerMs(backoff.next()));
     }
   }
 }

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nextBackoffMs } from '../../base/backoff.js';
+import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import type { Excess } from '../cgroups/cgroup-files.js';
 import { readProcess } from '../processes/proc.js';
@@ -181,7 +182,7 @@ export class DockerContainer {
         output.close();
         return end;
       }
-      await sleep(pauseMs);
+      await sleep(timerMs(pauseMs));
       copying = output.catchUp();
     }
   }

@@ -5,7 +5,7 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MAX_TIMER_MS } from '../../base/duration.js';
+import { timerMs } from '../../base/duration.js';
 import { UNKNOWN_STATUS } from '../launch/wait-status.js';
 import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 import type { Container, ContainerOptions, FoundContainer } from '../container.js';
@@ -242,7 +242,7 @@ class DockerContainerizer implements Containerizer {
   }
 
   private async removeLater(name: string, delayMs: number): Promise<void> {
-    await sleep(Math.min(Math.max(0, delayMs), MAX_TIMER_MS), undefined, { ref: false });
+    await sleep(timerMs(delayMs), undefined, { ref: false });
     await removeContainer(this.engine, name).catch((error: Error) => this.warn(name, error));
   }
 

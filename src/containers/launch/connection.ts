@@ -9,6 +9,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nextBackoffMs } from '../../base/backoff.js';
+import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import { type Field, type Frame, FrameReader, PROTOCOL, Tag, Type, TYPE_OFFSET, writeFrame } from './frame.js';
 import { startLauncher, versionOf } from './program.js';
@@ -80,7 +81,7 @@ export class LauncherConnection {
         if (error instanceof MeteError && error.code !== 'UNAVAILABLE') throw error;
         if (performance.now() > untilMs) throw unavailable(`it does not respond: ${(error as Error).message}`, error);
       }
-      if (pauseMs > RETRY_MS) await sleep(pauseMs);
+      if (pauseMs > RETRY_MS) await sleep(timerMs(pauseMs));
       await startLauncher(this.options.program, this.options.directory, this.options.idleMs);
     }
   }

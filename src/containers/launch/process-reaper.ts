@@ -3,6 +3,7 @@
  * processes are not children of this one, so the process table is polled. One scan serves all callers, and scans take
  * at most a fifth of the time, however many processes the machine has.
  */
+import { startTimer } from '../../base/long-timer.js';
 import { findMembers, type Marks, signal } from '../processes/members.js';
 import { readProcessTable } from '../processes/proc.js';
 
@@ -40,7 +41,7 @@ export class ProcessReaper {
 
   private arm(): void {
     if (this.timer !== null || this.waiting.size === 0) return;
-    this.timer = setTimeout(() => this.scan(), Math.max(0, this.nextScanMs - performance.now()));
+    this.timer = startTimer(() => this.scan(), Math.max(0, this.nextScanMs - performance.now()));
   }
 
   private scan(): void {

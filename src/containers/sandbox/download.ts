@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises';
 import { get as getOverHttp, type IncomingMessage } from 'node:http';
 import { MeteError, type ErrorCode } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { orElse } from '../../base/or-else.js';
 import { pinOptions } from '../../platform/tls/pinned.js';
 import { routeTo } from '../../platform/tls/proxy.js';
@@ -84,7 +85,7 @@ export async function download(from: URL, path: string, limits: DownloadLimits):
   const { maxBytes, stallTimeoutMs, signal } = limits;
   const { url, headers } = splitCredentials(from);
   const stall = new AbortController();
-  const timer = setTimeout(() => stall.abort(), stallTimeoutMs);
+  const timer = startTimer(() => stall.abort(), stallTimeoutMs);
   let bytes = 0;
   const file = await open(path, 'wx');
   try {

@@ -11,6 +11,7 @@ import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { timeoutSignal } from '../../base/long-timer.js';
 import { displayUri } from '../../base/url-passwords.js';
 import { isContent, parseClientUri, parseStoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
@@ -237,7 +238,7 @@ export function createFetcher(
   const fetchAll: Fetcher['fetch'] = async ({ uris, range, principal, ...place }) => {
     const owner = JSON.stringify([principal, place.user?.uid]);
     const unpack: FillRequest['unpack'] = async ({ signal, ...to }, startMs) => {
-      const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
+      const timeout = timeoutSignal(limits.totalTimeoutMs);
       const tool = { ...to, signal: AbortSignal.any([signal, timeout]) };
       const step = async (uri: FetchUri, work: () => Promise<unknown>): Promise<void> => {
         try {

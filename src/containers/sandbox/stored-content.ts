@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { backoffMs } from '../../base/backoff.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { sleep } from '../../base/wait.js';
 import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { digestOf } from '../../platform/storage/objects/object-backend.js';
@@ -96,7 +97,7 @@ async function requestObject(request: ContentRequest, object: string): Promise<B
   const { origin, digest, timeoutMs } = request;
   const cancel = new AbortController();
   const abort = (): void => cancel.abort(new Error('timeout'));
-  const timer = setTimeout(abort, timeoutMs);
+  const timer = startTimer(abort, timeoutMs);
   request.signal.addEventListener('abort', abort);
 
   try {

@@ -1,6 +1,7 @@
 /** The response to a stop waits for the agents, so that no index begins after a stop that was confirmed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../base/backoff.js';
+import { timerMs } from '../../base/duration.js';
 import { printIndices } from '../../base/index-set.js';
 import type { JobCall } from '../core/events.js';
 import { isReachable, isStopPending, pendingStops, unreportedStops } from '../core/stops.js';
@@ -22,7 +23,7 @@ export async function confirmStop({ state, job }: FoundJob, call: JobCall): Prom
   let pending = pendingStops(state, job, named);
 
   for (let pauses = 0; performance.now() < endMs && pending.some((one) => isReachable(state, one)); pauses++) {
-    await sleep(backoffMs(pauses, FIRST_PAUSE_MS, MAX_PAUSE_MS), undefined, { ref: false });
+    await sleep(timerMs(backoffMs(pauses, FIRST_PAUSE_MS, MAX_PAUSE_MS)), undefined, { ref: false });
     pending = pending.filter((one) => isStopPending(state, one));
   }
 

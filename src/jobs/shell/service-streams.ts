@@ -3,6 +3,7 @@
  * first and after each change, and an empty line as a heartbeat. A slow client skips lists, so nothing piles up.
  */
 import type { Exchange, ExchangeStream } from '../../base/exchange.js';
+import { startTimer } from '../../base/long-timer.js';
 import { respondText } from '../../platform/http/responses.js';
 import type { FoundJob } from './found-job.js';
 
@@ -77,7 +78,7 @@ export function createServiceStreams(toJson: ToJson, onChange: (listener: () => 
   const lookSoon = (): void => {
     if (isGathering) return;
     isGathering = true;
-    setTimeout(() => {
+    startTimer(() => {
       isGathering = false;
       look(false);
     }, gatherMs).unref();

@@ -6,6 +6,8 @@
 import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerMs } from '../../base/duration.js';
+import { startTimer } from '../../base/long-timer.js';
 import { retryAfterMs } from '../../containers/images/registry/retries.js';
 import { routeTo } from '../../platform/tls/proxy.js';
 import type { WebhookResult } from '../core/events.js';
@@ -53,7 +55,7 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
   const pauses = new Map<string, Promise<void>>();
   let isClosed = false;
   const pause = (url: string, ms: number): void => {
-    const over = sleep(Math.min(ms, MAX_PAUSE_MS), undefined, { ref: false }).then(() => {
+    const over = sleep(timerMs(Math.min(ms, MAX_PAUSE_MS)), undefined, { ref: false }).then(() => {
       if (pauses.get(url) === over) pauses.delete(url);
     });
     pauses.set(url, over);
@@ -78,7 +80,7 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
       request.destroy();
       done(result);
     };
-    const timer = setTimeout(() => finish({ outcome: 'failed', reason: 'the request timed out' }), timeoutMs).unref();
+    const timer = startTimer(() => finish({ outcome: 'failed', reason: 'the request timed out' }), timeoutMs).unref();
     pending.add(request);
     request.on('error', ({ code, message }: NodeJS.ErrnoException) => {
       finish({ outcome: 'failed', reason: code === undefined ? message : `the request failed with ${code}` });

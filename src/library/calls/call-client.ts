@@ -5,6 +5,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import { Interface } from 'node:readline';
 import { invalid, MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import type { Masters } from '../../framework/driver/shell/master-source.js';
 import { noMasterError } from '../../framework/task/shell/execute-errors.js';
 import type { SharedFiles } from '../../framework/task/shell/file-server.js';
@@ -121,7 +122,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     };
     const client = new RoleClient(role, this.host, log);
     this.clients.add(client);
-    const timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs }, cause)), connectTimeoutMs);
+    const timer = startTimer(() => fail(noMasterError({ masters, connectTimeoutMs }, cause)), connectTimeoutMs);
     try {
       await Promise.race([client.start(), failed]);
       return client;

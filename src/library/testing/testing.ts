@@ -4,7 +4,7 @@
  */
 // The fake timers of test runners replace the global ones.
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
-import { MAX_TIMER_MS } from '../../base/duration.js';
+import { timerMs } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import { chooseEngine } from '../../allocator/native/create-engine.js';
@@ -179,7 +179,7 @@ export class TestCluster {
 
   private hold(promise: Promise<void>, key: object, realMs: number): void {
     const held = new Promise<void>((done) => {
-      const timer = setTimeout(done, Math.min(realMs, MAX_TIMER_MS));
+      const timer = setTimeout(done, timerMs(realMs));
       void promise.then(() => {
         clearTimeout(timer);
         this.executing.delete(key);

@@ -4,6 +4,7 @@
  * error, as in Mesos. Only subscribed frameworks are limited.
  */
 import type { LinkId } from '../../base/core.js';
+import { startTimer } from '../../base/long-timer.js';
 import { Bucket, limitOf, type RateLimit, type RateLimits } from '../../base/request-limit.js';
 
 interface Waiting {
@@ -99,6 +100,6 @@ export class MessageLimit {
       run();
     }
     queue.waiting.splice(0, done);
-    if (queue.waiting.length > 0) queue.timer = setTimeout(this.release, Math.ceil(waitMs), queue);
+    if (queue.waiting.length > 0) queue.timer = startTimer(() => this.release(queue), waitMs);
   };
 }

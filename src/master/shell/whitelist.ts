@@ -3,6 +3,7 @@
  * seconds. If it cannot be read, the previous whitelist stays in effect. An empty file allows no host, `*` allows all.
  */
 import { errorMessage } from '../../base/errors.js';
+import { startInterval } from '../../base/long-timer.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { FileThread } from '../../platform/system/file-thread.js';
 
@@ -45,7 +46,7 @@ export function watchWhitelist(
     last = serialized;
   };
   void reload();
-  const timer = setInterval(() => void reload(), intervalMs);
+  const timer = startInterval(() => void reload(), intervalMs);
   timer.unref();
   return { stop: () => clearInterval(timer) };
 }

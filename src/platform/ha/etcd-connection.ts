@@ -4,6 +4,7 @@
  */
 import type { Etcd3, IOptions } from 'etcd3';
 import { rootCertificates } from 'node:tls';
+import { timerMs } from '../../base/duration.js';
 import { type EnsembleUrl, printServer } from '../../base/ensemble-url.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { etcd } from './etcd-package.js';
@@ -46,7 +47,7 @@ export function connectEtcd(
   const api = new etcd.Etcd3({
     hosts: `${scheme}://${printServer(servers[index]!)}`,
     ...(isSecure ? { credentials: etcdCertificates(tls) } : {}),
-    dialTimeout: callTimeoutMs,
+    dialTimeout: timerMs(callTimeoutMs),
     defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + callTimeoutMs }),
     grpcOptions,
     faultHandling: { global: ONCE, host: () => ONCE },

@@ -9,6 +9,7 @@
 import type { Etcd3, IKeyValue, ILeaseKeepAliveResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
 import { printServer } from '../../base/ensemble-url.js';
+import { startInterval } from '../../base/long-timer.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import { MASTER_ENTRY, parseMasterEntry, printMasterEntry } from '../../protocol/stored/master-znode.js';
@@ -57,7 +58,7 @@ export class EtcdElection implements Election {
   watch(listener: (leader: MasterInfo | null) => void): () => void {
     const unwatch = this.notifier.watch(listener);
     if (this.ticker === undefined) {
-      this.ticker = setInterval(this.refresh.trigger, Math.max(200, this.options.sessionTimeoutMs / 5));
+      this.ticker = startInterval(this.refresh.trigger, Math.max(200, this.options.sessionTimeoutMs / 5));
       this.unwatch = watchPrefix(this.client, this.prefix, this.refresh.trigger);
       this.refresh.trigger();
     }
@@ -196,7 +197,7 @@ function createCandidacy(
     if (silentMs >= timeoutMs) end(`lease expired: no keep-alive succeeded for ${Math.round(silentMs)} ms`);
     else client.retry(timeoutMs / 6, confirm).catch(() => undefined);
   };
-  const timer = setInterval(tick, timeoutMs / 6);
+  const timer = startInterval(tick, timeoutMs / 6);
   client.retry(timeoutMs / 6, confirm).catch(() => undefined);
 
   return {

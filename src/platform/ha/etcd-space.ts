@@ -1,5 +1,6 @@
 /** The space in etcd: its quota, and the repair of a database that has reached it. */
 import { printServer } from '../../base/ensemble-url.js';
+import { timeoutSignal } from '../../base/long-timer.js';
 import { sendRequest } from '../tls/fetch.js';
 import { Tls } from '../tls/tls.js';
 import type { EtcdClient } from './etcd-client.js';
@@ -12,7 +13,7 @@ export async function readQuotaBytes({ url, tls, callTimeoutMs }: EtcdClient): P
   const identity = url.isSecure === true ? (tls ?? new Tls({})) : null;
   const scheme = identity === null ? 'http' : 'https';
   const read = async (server: string): Promise<number> => {
-    const signal = AbortSignal.timeout(callTimeoutMs);
+    const signal = timeoutSignal(callTimeoutMs);
     const text = await (await sendRequest(identity, `${scheme}://${server}/metrics`, { signal })).text();
     return Number(/^etcd_server_quota_backend_bytes (\S+)$/m.exec(text)?.[1]);
   };

@@ -14,7 +14,9 @@
  */
 import { isIP, type Socket } from 'node:net';
 import { connect } from 'node:tls';
+import { timerMs } from '../../base/duration.js';
 import type { EnsembleServer } from '../../base/ensemble-url.js';
+import { startTimer } from '../../base/long-timer.js';
 import { explainTls } from '../tls/tls-errors.js';
 import { clientOptions, type TlsIdentity } from '../tls/tls.js';
 import zookeeper from './zookeeper-package.js';
@@ -89,7 +91,7 @@ export function createZooKeeperClient(
   tls: TlsIdentity | null,
 ): ZooKeeperClient {
   const names = servers.map((_, index) => `server${index}`).join(',');
-  const api = zookeeper.createClient(names, { sessionTimeout: timeoutMs, spinDelay: SPIN_MS, retries: 0 });
+  const api = zookeeper.createClient(names, { sessionTimeout: timerMs(timeoutMs), spinDelay: SPIN_MS, retries: 0 });
   const manager = (api as unknown as { connectionManager: Manager }).connectionManager;
   manager.servers = shuffled(servers);
   if (tls !== null) manager.connect = () => connectWithTls(manager, tls);
@@ -147,7 +149,7 @@ function connectWithTls(manager: Manager, tls: TlsIdentity): void {
     const servername = isIP(host) === 0 ? { servername: host } : {};
     const socket = connect({ host, port, ...servername, ...clientOptions(tls) });
     manager.socket = socket;
-    manager.connectTimeoutHandler = setTimeout(() => manager.onSocketConnectTimeout(), manager.connectTimeout);
+    manager.connectTimeoutHandler = startTimer(() => manager.onSocketConnectTimeout(), manager.connectTimeout);
     socket.setNoDelay();
     socket.on('secureConnect', () => manager.onSocketConnected());
     socket.on('data', (data: Buffer) => manager.onSocketData(data));

@@ -7,6 +7,7 @@
  * a partitioned server cannot confirm it.
  */
 import type { MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
@@ -189,7 +190,7 @@ function createCandidacy(session: ZooKeeperSession, znode: string, beganMs: numb
       // A silent server has used up most of the session. The next request waits for the new connection.
       pauseMs = 0;
     }
-    if (!isOver) timer = setTimeout(() => void confirm(), pauseMs);
+    if (!isOver) timer = startTimer(() => void confirm(), pauseMs);
   };
   const watch = (): void => {
     if (isOver) return;

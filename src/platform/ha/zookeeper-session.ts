@@ -8,6 +8,7 @@
  */
 import { printEnsembleUrl } from '../../base/ensemble-url.js';
 import { type ErrorCode, invalid, MeteError } from '../../base/errors.js';
+import { startInterval } from '../../base/long-timer.js';
 import { atMost } from '../../base/wait.js';
 import { Tls } from '../tls/tls.js';
 import { ConnectFailures } from './connect-failures.js';
@@ -68,7 +69,7 @@ export class ZooKeeperSession {
       this.privateAcls = [new ACL(Permission.ALL, new Id('auth', ''))];
       this.acls = [...this.privateAcls, new ACL(Permission.READ, anyone)];
     }
-    this.ticker = setInterval(() => this.tick(), Math.min(1000, Math.max(20, timeoutMs / 12)));
+    this.ticker = startInterval(() => this.tick(), Math.min(1000, Math.max(20, timeoutMs / 12)));
     this.client.api.connect();
   }
 

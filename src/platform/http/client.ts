@@ -6,7 +6,9 @@
 import { createHash } from 'node:crypto';
 import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
 import type * as Https from 'node:https';
+import { timerMs } from '../../base/duration.js';
 import { ERRORS, type ErrorCode, MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { pinOptions } from '../tls/pinned.js';
 import { type Received, writeVerified } from './body.js';
 import { type ByteRange, rangeHeader } from './ranges.js';
@@ -127,7 +129,7 @@ function sendRequest(given: ClientRequest): Promise<IncomingMessage> {
     const request =
       secure === null ? httpRequest(url, options) : secure.request(url, { ...options, ...pinOptions(url) });
     let hasResponse = false;
-    request.setTimeout(idleTimeoutMs, () => {
+    request.setTimeout(timerMs(idleTimeoutMs), () => {
       if (!hasResponse) request.destroy(timedOut(url, idleTimeoutMs));
     });
     request.on('error', (error: NodeJS.ErrnoException) => {
@@ -205,7 +207,7 @@ async function* chunksOf(
       }
       if (state.error !== null) throw state.error;
       if (state.isOver) return;
-      const timer = setTimeout(() => fail(timedOut(url, timeoutMs)), timeoutMs);
+      const timer = startTimer(() => fail(timedOut(url, timeoutMs)), timeoutMs);
       await new Promise<void>((resolve) => (state.wake = resolve));
       clearTimeout(timer);
     }

@@ -1,5 +1,6 @@
 /** Waits until a client has read the written data, optionally with a timeout. */
 import type { BodyStream } from '../../base/exchange.js';
+import { startTimer } from '../../base/long-timer.js';
 import { type Chunk, unpark } from './parked-bytes.js';
 import { TimeSlice } from './time-slices.js';
 
@@ -20,7 +21,7 @@ export function createDrain(stream: BodyStream, idleTimeoutMs: number | null): D
   return {
     wait: () =>
       new Promise((resolve) => {
-        const timer = idleTimeoutMs === null ? undefined : setTimeout(() => stream.destroy(), idleTimeoutMs);
+        const timer = idleTimeoutMs === null ? undefined : startTimer(() => stream.destroy(), idleTimeoutMs);
         wake = () => {
           clearTimeout(timer);
           resolve();

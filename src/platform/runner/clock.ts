@@ -2,7 +2,7 @@
  * The clock of a driver: current time, wake-ups, and deferred calls. The runner uses no other clock, so it works with
  * real time (this file) and with the virtual time of the simulator. `nowMs` never goes back.
  */
-import { MAX_TIMER_MS } from '../../base/duration.js';
+import { timerMs } from '../../base/duration.js';
 
 export interface Clock {
   /** Whole milliseconds since 1970. */
@@ -26,9 +26,9 @@ export function createRealClock(originMs = performance.timeOrigin): Clock {
       const wait = (): void => {
         const leftMs = atMs - nowMs();
         if (leftMs <= 0) callback();
-        else handle = setTimeout(wait, Math.min(leftMs, MAX_TIMER_MS));
+        else handle = setTimeout(wait, timerMs(leftMs));
       };
-      handle = setTimeout(wait, Math.max(0, Math.min(atMs - nowMs(), MAX_TIMER_MS)));
+      handle = setTimeout(wait, timerMs(atMs - nowMs()));
       return () => {
         clearTimeout(handle);
       };

@@ -11,6 +11,8 @@
 import { closeSync, fstatSync, linkSync, openSync, rmSync, statfsSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { timerMs } from '../../base/duration.js';
+import { startInterval } from '../../base/long-timer.js';
 import { orElse } from '../../base/or-else.js';
 import { isDiskFull } from '../system/disk-space.js';
 import { readIfPresent } from '../system/files.js';
@@ -153,7 +155,7 @@ async function isRenewed(
   warn(`a process on another machine locked the work directory: waiting ${leaseMs / 1000} s for its lease to expire`);
   const first = renewalOf(path);
   for (let waitedMs = 0; waitedMs < leaseMs; waitedMs += leaseMs / 30) {
-    await pause(leaseMs / 30);
+    await pause(timerMs(leaseMs / 30));
     const last = renewalOf(path);
     if (last !== first) return last !== null;
   }
@@ -187,7 +189,7 @@ export class ProcessLock {
     private readonly file: number,
   ) {
     this.lost = new Promise((resolve) => (this.lose = resolve));
-    this.timer = setInterval(() => this.renew(), options.leaseMs / 8).unref();
+    this.timer = startInterval(() => this.renew(), options.leaseMs / 8).unref();
   }
 
   /** Call before a write. Throws if the lock is lost. */

@@ -8,6 +8,7 @@
  * - New calls then fail at once, until that call has returned.
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { startInterval } from '../../base/long-timer.js';
 import {
   fileOperations,
   type FileOperations,
@@ -178,7 +179,7 @@ export class FileThread {
 
     if (runningThreads.size === 0) process.on('exit', exitDespiteHungCalls);
     runningThreads.add(this);
-    return { port, ended, cancelled, lastNumber: 0n, timer: setInterval(() => this.tick(), this.tickMs).unref() };
+    return { port, ended, cancelled, lastNumber: 0n, timer: startInterval(() => this.tick(), this.tickMs).unref() };
   }
 
   /** The thread ends when its port closes. */

@@ -1,6 +1,6 @@
 /** Mesos' logging level: 0 is the configured level, 1 to 3 are more verbose, for a limited time. */
 import type { LogFields, LogFunction, LogLevel } from '../../base/core.js';
-import { MAX_TIMER_MS } from '../../base/duration.js';
+import { startTimer } from '../../base/long-timer.js';
 
 export interface LoggingLevel {
   readonly current: number;
@@ -20,7 +20,7 @@ export function createLoggingLevel(log: LogFunction): LoggingLevel {
       if (level < 0) return `Invalid level: ${level}`;
       current = level;
       if (timer !== null) clearTimeout(timer);
-      timer = level === 0 ? null : setTimeout(() => (current = 0), Math.min(Math.max(0, durationMs), MAX_TIMER_MS));
+      timer = level === 0 ? null : startTimer(() => (current = 0), durationMs);
       timer?.unref();
       log('info', 'logging level set', { loggingLevel: level, durationMs });
       return null;

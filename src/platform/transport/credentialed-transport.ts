@@ -6,6 +6,7 @@
 import { backoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import { startTimer } from '../../base/long-timer.js';
 import { decodeFrame, encodeFrame } from '../../protocol/codec/codec.js';
 import type { AuthenticationMessage, Message } from '../../protocol/messages/messages.js';
 import type { ConnectOptions, Transport } from './transport.js';
@@ -39,7 +40,7 @@ export interface Runtime {
 const REAL: Runtime = {
   random: () => Math.random(),
   nowMs: () => performance.now(),
-  pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref()),
+  pause: (ms) => new Promise<void>((resolve) => startTimer(resolve, ms).unref()),
 };
 
 function failed(url: string, reason: string): MeteError {
@@ -108,7 +109,7 @@ async function open(
 ): Promise<Link> {
   const attempt = new Attempt(options, credential, keys);
   const link = await connect({ ...options, ...admissionOf(credential), handlers: attempt });
-  const timer = setTimeout(() => attempt.fail('the authentication timed out'), timeoutMs);
+  const timer = startTimer(() => attempt.fail('the authentication timed out'), timeoutMs);
   attempt.begin(link);
   try {
     await attempt.settled;

@@ -11,6 +11,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse, S
 import type { AddressInfo, Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { timerMs } from '../../base/duration.js';
 import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { Connections } from './connections.js';
@@ -88,9 +89,9 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   const server = createServer({
     ...UPGRADES,
     IncomingMessage: RequestMessage,
-    headersTimeout: limits.handshakeTimeoutMs,
+    headersTimeout: timerMs(limits.handshakeTimeoutMs),
     requestTimeout: 0,
-    connectionsCheckingInterval: Math.ceil(limits.handshakeTimeoutMs / 4),
+    connectionsCheckingInterval: timerMs(limits.handshakeTimeoutMs / 4),
     keepAliveTimeout: 0,
     maxHeaderSize: limits.maxHeadBytes,
     noDelay: true,

@@ -8,6 +8,7 @@ import type { Link, LinkHandlers } from '../../base/link.js';
 import { type FailureLimit, hostOf, tooManyFailures } from '../../base/failure-limit.js';
 import { MeteError } from '../../base/errors.js';
 import type { Audit, AuditDetails, AuditResult } from '../../base/audit.js';
+import { startTimer } from '../../base/long-timer.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { decodeFrame, encodeFrame, firstOpcode } from '../../protocol/codec/codec.js';
 import { commonVersion } from '../../protocol/versions.js';
@@ -132,7 +133,7 @@ class AuthenticatedLink implements LinkHandlers {
       return this.refuse(link, 'the server has only hashes of secrets, which needs a newer release of mete');
     }
     const exchanged = { clientNonce: nonce, serverNonce: newNonce(), principal };
-    const timer = setTimeout(() => this.refuse(link, 'authentication timed out'), timeoutMs);
+    const timer = startTimer(() => this.refuse(link, 'authentication timed out'), timeoutMs);
     this.pending = { exchanged, timer };
     const { serverNonce } = exchanged;
     const how = derivation === undefined ? {} : { derivation };

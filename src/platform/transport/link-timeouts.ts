@@ -3,6 +3,7 @@
  * Time is counted in checks, so a frame needs no clock. A late check counts once, so a process that was suspended does
  * not disconnect its peers when it resumes.
  */
+import { startInterval } from '../../base/long-timer.js';
 import { CLOSE } from './close-reason.js';
 import type { LinkEnd } from './link-end.js';
 import type { TransportLimits } from './transport.js';
@@ -40,7 +41,7 @@ export class LinkTimeouts {
 
   add(link: LinkEnd): void {
     this.links.add(link);
-    this.timer ??= setInterval(() => this.sweep(), this.sweepMs).unref();
+    this.timer ??= startInterval(() => this.sweep(), this.sweepMs).unref();
   }
 
   delete(link: LinkEnd): void {

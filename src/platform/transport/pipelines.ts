@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { startTimer } from '../../base/long-timer.js';
 import { joinShortWrites } from './joined-writes.js';
 
 /** Concurrent requests of a connection. */
@@ -93,7 +94,7 @@ export class Pipelines<Message extends IncomingMessage> {
     const again = (): void => {
       if (pipeline.heads === heads && !socket.destroyed) this.headIsLate(socket, cutOff);
     };
-    setTimeout(again, Math.ceil(this.headTimeoutMs - readMs)).unref();
+    startTimer(again, Math.ceil(this.headTimeoutMs - readMs)).unref();
   }
 }
 

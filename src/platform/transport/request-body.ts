@@ -4,6 +4,7 @@
  * only buffers what arrives while there is no reader, or while reading is paused.
  */
 import { IncomingMessage, type ServerResponse } from 'node:http';
+import { startTimer } from '../../base/long-timer.js';
 import { answerRaw } from './exchange-text.js';
 import type { TransportLimits } from './transport.js';
 
@@ -126,7 +127,7 @@ export class RequestBody {
     if (this.timer !== null || !this.isLimited || this.message.reader === null || this.message.destroyed) return;
 
     this.sinceMs = performance.now();
-    this.timer = setTimeout(() => this.timeOut(), Math.max(1, this.allowedMs)).unref();
+    this.timer = startTimer(() => this.timeOut(), Math.max(1, this.allowedMs)).unref();
   }
 
   private unwatch(): void {

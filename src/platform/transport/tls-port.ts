@@ -9,7 +9,9 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import { defined } from '../../base/defined.js';
+import { timerMs } from '../../base/duration.js';
 import type { ErrorFacts } from '../../base/error-facts.js';
+import { startTimer } from '../../base/long-timer.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { peerOf } from '../tls/certificates.js';
 import { certificateId } from '../tls/revocation.js';
@@ -135,7 +137,7 @@ export class TlsPort {
       ...contextOptions(this.material),
       requestCert: tls.verify !== 'none' && this.material.ca.length > 0,
       rejectUnauthorized: false,
-      handshakeTimeout: handshakeTimeoutMs,
+      handshakeTimeout: timerMs(handshakeTimeoutMs),
       ALPNProtocols: ['http/1.1'],
     });
     this.secure.on('secureConnection', (socket) => this.secured(socket));
@@ -173,7 +175,7 @@ export class TlsPort {
     const { sockets, handshakeTimeoutMs } = this.options;
     sockets.add(socket, 'handshake');
     socket.on('error', () => undefined);
-    const timer = setTimeout(() => socket.destroy(), handshakeTimeoutMs).unref();
+    const timer = startTimer(() => socket.destroy(), handshakeTimeoutMs).unref();
     socket.once('close', () => clearTimeout(timer));
     socket.once('readable', () => {
       clearTimeout(timer);

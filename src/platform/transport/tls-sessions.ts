@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
+import { startTimer } from '../../base/long-timer.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { clientOptions, peersOf, type TlsIdentity } from '../tls/tls.js';
 
@@ -46,7 +47,7 @@ export function connectWithSession(tls: TlsIdentity, options: ServerAddress): TL
   const servername = isIP(host) === 0 ? host : '';
   const socket = connect({ ...place, ...trust, servername });
   if (connectTimeoutMs !== undefined) {
-    const timer = setTimeout(() => socket.destroy(new Error('the connection timed out')), connectTimeoutMs);
+    const timer = startTimer(() => socket.destroy(new Error('the connection timed out')), connectTimeoutMs);
     for (const event of ['connect', 'close'] as const) socket.once(event, () => clearTimeout(timer));
   }
   let certificate = session?.certificate;

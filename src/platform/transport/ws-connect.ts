@@ -6,6 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
+import { timerMs } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
@@ -111,7 +112,7 @@ function attempt(
     ...(tls === undefined ? {} : { createConnection: connectorOf(tls, server) }),
     headers: { ...headers, [VERSION_HEADER]: String(PROTOCOL_VERSION) },
     ...(localAddress === undefined ? {} : { localAddress }),
-    handshakeTimeout: limits.handshakeTimeoutMs,
+    handshakeTimeout: timerMs(limits.handshakeTimeoutMs),
     generateMask: (mask) => mask.fill(0),
   });
   return new Promise((resolve, reject) => {

@@ -1,6 +1,7 @@
 /** The simulated agents of one process, each with its own native connection. */
 import { nextBackoffMs } from '../../base/backoff.js';
 import type { Link } from '../../base/link.js';
+import { startTimer } from '../../base/long-timer.js';
 import { decodeColumns } from '../../protocol/codec/codec.js';
 import { countRows, type WithColumns } from '../../protocol/codec/columns.js';
 import type { AgentEvent } from '../../protocol/messages/messages.js';
@@ -184,7 +185,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     isDropped = false;
     if (wasRegistered) return connect();
     backoff.failed(refusal ?? (isRefusal(link, reason) ? reason : null));
-    setTimeout(connect, backoff.delayMs).unref();
+    startTimer(connect, backoff.delayMs).unref();
   };
   const register = (link: Link, waitMs: number): void => {
     outbox.send(registration(agent, context.hasLabels));

@@ -4,6 +4,7 @@
  */
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { request as requestWithTls } from 'node:https';
+import { startTimer } from '../../base/long-timer.js';
 import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { createRecordReader } from '../../platform/http/record-io.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
@@ -79,7 +80,7 @@ export function openHttpConnection(
     pipe?.close();
     pipe = null;
     handlers.lost();
-    if (!isClosed) retryTimer = setTimeout(handlers.opened, backoff.delayMs);
+    if (!isClosed) retryTimer = startTimer(handlers.opened, backoff.delayMs);
   };
   const opened = (id: string): CallPipe =>
     openCallPipe({

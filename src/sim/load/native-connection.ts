@@ -1,5 +1,6 @@
 /** Connects a simulated framework over mete's native protocol. */
 import type { Link } from '../../base/link.js';
+import { startTimer } from '../../base/long-timer.js';
 import { decodeColumns } from '../../protocol/codec/codec.js';
 import { countRows } from '../../protocol/codec/columns.js';
 import type { SchedulerEvent } from '../../protocol/messages/messages.js';
@@ -34,7 +35,7 @@ export function openNativeConnection(context: WorkerContext, handlers: Connectio
     if (isClosed) return;
     if (wasSubscribed) return connect();
     backoff.failed(refusal);
-    setTimeout(connect, backoff.delayMs).unref();
+    startTimer(connect, backoff.delayMs).unref();
   };
   const opened = (link: Link): void => {
     box.link = link;

@@ -8,6 +8,7 @@ import { rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { once } from 'node:events';
+import { startInterval, startTimer } from '../../../base/long-timer.js';
 import { HOST_SOCKET, type MessageFromHost, type MessageToHost } from '../protocol/messages.js';
 import { SharedSocket } from '../protocol/shared-socket.js';
 import { socketPath } from '../../../platform/system/system.js';
@@ -50,7 +51,7 @@ class CommandHost {
   ) {
     // Nothing waits for the checks of a crashed host.
     for (const process of launcher.processes()) if (process.id.includes(CHECK_SUFFIX)) void end(process);
-    this.watch = setInterval(() => this.endIfUnreachable(), options.idleMs).unref();
+    this.watch = startInterval(() => this.endIfUnreachable(), options.idleMs).unref();
     this.leaveIfIdle();
   }
 
@@ -151,7 +152,7 @@ class CommandHost {
     this.timer = null;
     if (this.commands.size > 0) return;
     if (this.isEnding) this.leave();
-    else if (this.agent === null) this.timer = setTimeout(() => void this.giveUp(), this.idleMs());
+    else if (this.agent === null) this.timer = startTimer(() => void this.giveUp(), this.idleMs());
   }
 
   /** Without its socket no agent can connect again: the working directory of the agent was removed. */

@@ -4,6 +4,7 @@
  */
 import type { LinkId } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
+import { startInterval } from '../../../base/long-timer.js';
 import { createRecordQueue } from '../../../platform/http/record-queue.js';
 import { openRecordStream } from '../../../platform/http/record-stream.js';
 import type { ExecutorEvent } from '../../../protocol/messages/messages.js';
@@ -35,7 +36,7 @@ function sizeOf(event: StreamEvent): number {
 export function openExecutorStream(exchange: Exchange, codec: ExecutorCodec, options: ExecutorStreamOptions): LinkId {
   const { driver, heartbeatMs } = options;
   const { remote } = exchange.request;
-  const timer = setInterval(() => {
+  const timer = startInterval(() => {
     // Buffered events also serve as heartbeats.
     if (queue.waitingBytes === 0) queue.push({ type: 'HEARTBEAT' });
   }, heartbeatMs).unref();

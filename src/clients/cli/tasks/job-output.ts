@@ -1,5 +1,6 @@
 /** Follows the output of all instances of a job, also of those that start later, until the job has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerMs } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
 import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { hasEnded, latestTasks } from '../../columns/jobs.js';
@@ -284,6 +285,6 @@ async function poll(follower: Follower, options: FollowedJob): Promise<number> {
       if (!isTemporary || ++failures > MAX_MASTER_FAILURES) throw error;
     }
     pauseMs = follower.hasNews ? MIN_PAUSE_MS : Math.min(1.25 * pauseMs, MAX_PAUSE_MS);
-    await sleep(pauseMs, undefined, signal === undefined ? {} : { signal });
+    await sleep(timerMs(pauseMs), undefined, signal === undefined ? {} : { signal });
   }
 }

@@ -1,6 +1,7 @@
 /** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
 import { nextBackoffMs } from '../../../base/backoff.js';
 import { invalid, MeteError } from '../../../base/errors.js';
+import { sleep } from '../../../base/wait.js';
 import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { tasksSince } from '../../columns/jobs.js';
@@ -65,7 +66,7 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
       if (!isTemporary || ++failures > MAX_FAILURES) throw error;
     }
     pauseMs = isNew ? MIN_PAUSE_MS : nextBackoffMs(pauseMs, MAX_PAUSE_MS);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
 }
 

@@ -7,6 +7,7 @@ import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
 import { groupBy } from '../../../base/group-by.js';
 import { parseIndices } from '../../../base/index-set.js';
+import { sleep } from '../../../base/wait.js';
 import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/history-responses.js';
 import { JOBS_FRAMEWORK_NAME } from '../../../protocol/job-identity.js';
 import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
@@ -189,7 +190,7 @@ export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson
       const hint = isWaiting ? `mete why ${job.name} says why` : `mete history ${text} lists earlier runs`;
       throw new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
     }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
 }
 

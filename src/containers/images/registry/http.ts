@@ -4,6 +4,7 @@
  */
 import { Agent as HttpAgent, type IncomingMessage, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { timerMs } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
 import { proxyFor, routeTo } from '../../../platform/tls/proxy.js';
 
@@ -129,7 +130,7 @@ export class RegistryHttp {
       const options = { method, signal, ...routeTo(url, all, isPlain ? this.http : this.https) };
       const request = (isPlain ? httpRequest : httpsRequest)(url, options);
       const { stallMs } = this;
-      request.setTimeout(stallMs, () => request.destroy(new Error(`no data for ${stallMs / 1000} s`)));
+      request.setTimeout(timerMs(stallMs), () => request.destroy(new Error(`no data for ${stallMs / 1000} s`)));
       request.on('response', resolve);
       request.on('error', (error) => {
         reject(signal.aborted ? (signal.reason as Error) : unreachable(url, error.message, error));

@@ -5,6 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBackoff } from '../../../base/backoff.js';
+import { timerMs } from '../../../base/duration.js';
 import { ERRORS, type ErrorDetail, MeteError } from '../../../base/errors.js';
 
 /** A pull does not wait longer than that for a registry. */
@@ -70,7 +71,7 @@ export async function withRetries<T>(
       }
       const demandedMs = demanded.get(error as Error) ?? 0;
       if (!isTemporary(error) || failures >= MAX_ATTEMPTS || demandedMs > MAX_DEMANDED_MS) throw error;
-      await pause(Math.max(backoff.next(), demandedMs), undefined, { signal });
+      await pause(timerMs(Math.max(backoff.next(), demandedMs)), undefined, { signal });
     }
   }
 }

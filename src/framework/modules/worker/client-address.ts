@@ -1,6 +1,7 @@
 /** The connection of a worker thread to the client that has sent its code. */
 import { type ClientRequest, request as httpRequest, type RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
+import { timerMs } from '../../../base/duration.js';
 
 /** A URL of the client, and with TLS its certificate. */
 export interface ClientAddress {
@@ -26,7 +27,7 @@ export async function connectTo(address: ClientAddress, responseMs: number = CON
   const sent = await open(address, { headers: { connection: 'upgrade', upgrade: 'mete-lease' }, timeout: CONNECT_MS });
 
   return new Promise((done, fail) => {
-    sent.on('socket', (socket) => socket.once('connect', () => socket.setTimeout(responseMs)));
+    sent.on('socket', (socket) => socket.once('connect', () => socket.setTimeout(timerMs(responseMs))));
     sent.on('upgrade', (_response, socket) => done(socket.setTimeout(0).setNoDelay(true)));
     sent.on('response', ({ statusCode }) => {
       fail(failure(address, `status ${statusCode}`));

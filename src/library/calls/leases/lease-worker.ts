@@ -5,6 +5,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
+import { startTimer } from '../../../base/long-timer.js';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
 import { onFetchNotice } from '../../../framework/modules/worker/fetch-notices.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
@@ -178,7 +179,7 @@ class LeaseWorker {
     // The timer alone would not do: it cannot interrupt a function that computes.
     const waitMs = this.nextProgressMs - performance.now();
     if (waitMs <= 0) this.sendProgress();
-    else this.progressTimer ??= setTimeout(() => this.sendProgress(), waitMs);
+    else this.progressTimer ??= startTimer(() => this.sendProgress(), waitMs);
   }
 
   private sendProgress(): void {

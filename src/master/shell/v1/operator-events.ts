@@ -6,6 +6,7 @@
  */
 import type { LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
+import { startInterval } from '../../../base/long-timer.js';
 import { MIB } from '../../../base/size.js';
 import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../platform/http/response-budget.js';
 import { IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
@@ -206,7 +207,7 @@ async function startStream(subscriber: Subscriber, state: MasterState, share: Re
   }
   subscriber.backlog = null;
   const beat = (): void => stream.writeFramed(codec.heartbeat);
-  if (stream.isOpen) subscriber.timer = setInterval(beat, state.settings.heartbeatIntervalMs);
+  if (stream.isOpen) subscriber.timer = startInterval(beat, state.settings.heartbeatIntervalMs);
 }
 
 async function writeState(subscriber: Subscriber, state: MasterState, share: ResponseShare): Promise<void> {

@@ -6,6 +6,7 @@ import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, statSync } f
 import { mkdir } from 'node:fs/promises';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { errorMessage, MeteError } from '../../../../base/errors.js';
+import { timeoutSignal } from '../../../../base/long-timer.js';
 import { basicAuthorization } from '../../../../platform/settings/credentials.js';
 import { download } from '../../../../containers/sandbox/download.js';
 import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls.js';
@@ -83,7 +84,7 @@ function askClient(source: string, path: string, timeoutMs: number): Promise<Htt
   const authorization = basicAuthorization({ principal: url.username, secret: url.password });
   url.username = '';
   url.password = '';
-  const signal = AbortSignal.timeout(timeoutMs);
+  const signal = timeoutSignal(timeoutMs);
   return sendRequest(pinnedIdentity(url.hash), url.href, { headers: { authorization }, signal });
 }
 

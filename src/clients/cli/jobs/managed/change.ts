@@ -1,6 +1,7 @@
 /** `mete scale|restart|stop|retry|hold|release|requeue|signal|rollback|delete|wait`: change jobs, and wait for them. */
 import { defined } from '../../../../base/defined.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
+import { timeoutSignal } from '../../../../base/long-timer.js';
 import { pendingStopText, type VolumeView } from '../../../../protocol/job-responses.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
@@ -216,7 +217,7 @@ export async function waitForJobs(
 ): Promise<number> {
   const { timeout } = flags;
   return cancellable(async (cancel) => {
-    const deadline = timeout === undefined ? null : AbortSignal.timeout(timeout);
+    const deadline = timeout === undefined ? null : timeoutSignal(timeout);
     const signal = deadline === null ? cancel.signal : AbortSignal.any([cancel.signal, deadline]);
     const request = clientOf(flags, context, '--master', signal);
     try {

@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBackoff } from '../../../../base/backoff.js';
+import { timerMs } from '../../../../base/duration.js';
 import { MeteError } from '../../../../base/errors.js';
 import type { ListedService } from '../../../../protocol/job-responses.js';
 import type { MasterClient } from '../../master-client.js';
@@ -68,7 +69,7 @@ export async function watchServices(request: MasterClient, watch: ServiceWatch):
       if (failure !== error.code) say(`${error.reason}; retrying`);
       failure = error.code;
     }
-    await sleep(backoff.next(), undefined, { signal });
+    await sleep(timerMs(backoff.next()), undefined, { signal });
   }
 }
 

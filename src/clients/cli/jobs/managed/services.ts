@@ -6,6 +6,7 @@ import { counted } from '../../../../base/counted.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import { ownValue } from '../../../../base/fields.js';
 import { hostPort } from '../../../../base/host-port.js';
+import { startTimer } from '../../../../base/long-timer.js';
 import { checkOutputs, writeOutput } from '../../../../platform/storage/output-file.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import { type CommandContext, ExitCode } from '../../context.js';
@@ -141,7 +142,7 @@ function keepPublishing(
       else {
         const delayMs = backoff.next();
         say(`${failure}; retrying in ${delayMs / 1000} s`);
-        const timer = setTimeout(() => changes.emit('change'), delayMs);
+        const timer = startTimer(() => changes.emit('change'), delayMs);
         if (latest === done) await once(changes, 'change', { signal }).finally(() => clearTimeout(timer));
         clearTimeout(timer);
         done = null;
