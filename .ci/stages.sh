@@ -253,6 +253,11 @@ stage_fuzz() {
   done
 }
 
+# The allocator returns the same offers, views and errors as that of 0.5.0.
+stage_differential() {
+  npm run --silent test:differential -- 1-300
+}
+
 # The tests with random input, and simulated clusters with faults. Elsewhere their seed is fixed.
 stage_new_seeds() {
   local seed files

@@ -74,6 +74,7 @@ test('all files of src, bench, scripts and test are used', () => {
   );
   programs.push('test/faults/soak.ts', 'test/faults/gc-on-signal.mjs', 'test/weeks/run.ts', 'test/sim/flow/run.ts');
   programs.push('test/compat/allocator-snapshot.mjs', 'test/compat/held-tasks.mjs', 'test/install/matrix.ts');
+  programs.push('test/compat/differential/run.ts');
   const manifest = projectFiles(/^package\.json$/)[0]?.text ?? '{}';
   const testsReach = checkReach(files, [...tests, ...programs, ...manifestEntries(manifest)], importEdges);
   const shipped = files.filter((file) => /^(src|bench)\//.test(file.path));

@@ -8,7 +8,7 @@ import { DOMAINS, MINIMUMS } from './pools.js';
 
 export type PlainOptions = Omit<AllocatorOptions, 'engine' | 'stopwatch'>;
 
-function optionsOf(seed: number): PlainOptions {
+export function optionsOf(seed: number): PlainOptions {
   const decide = new Decisions(seed);
   return {
     seed: decide.below(1000),

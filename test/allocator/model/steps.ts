@@ -56,6 +56,10 @@ export function steps(least: number, most: number): fc.Arbitrary<Step[]> {
   return fc.array(step, { minLength: least, maxLength: most, size: 'max' });
 }
 
+export function anyStep(decide: Decisions): Step {
+  return [decide.below(WEIGHT), decide.below(0x1000000)];
+}
+
 function makerOf(which: number): Maker {
   let left = which;
   for (const [weight, maker] of MAKERS) {
