@@ -5,6 +5,7 @@ import containers from './agent/containers/scenario.js';
 import images from './agent/images/scenario.js';
 import addAndUpdateAgent from './allocator/add-and-update-agent/scenario.js';
 import allocatorBacklog from './allocator/allocator-backlog/scenario.js';
+import clusterInUse from './allocator/cluster-in-use/scenario.js';
 import declineFiltered from './allocator/decline-filtered/scenario.js';
 import declineOffers from './allocator/decline-offers/scenario.js';
 import extremeSuppressOffers from './allocator/extreme-suppress-offers/scenario.js';
@@ -51,6 +52,7 @@ import statedDemand from './scheduling/stated-demand/scenario.js';
 export const PROBLEMS: readonly Problem[] = [
   overview,
   growth,
+  clusterInUse,
   declineOffers,
   declineFiltered,
   suppressOffers,

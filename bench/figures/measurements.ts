@@ -1,6 +1,6 @@
 /** The commands behind the figures of the manual, and the files with their raw results. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const FOLDER = 'docs/figures';
@@ -20,6 +20,7 @@ const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engin
 /** `runs`: for a command that does not repeat its measurement itself. */
 export const MEASUREMENTS = {
   engines: { command: 'bench', runs: 1 },
+  'in-use': { command: 'bench cluster-in-use', runs: 1 },
   growth: {
     command:
       'bench growth --size agents=1000000 --size frameworks=10000 --contender native --contender typescript --processes 3',
@@ -44,7 +45,7 @@ export const MEASUREMENTS = {
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
 /** The starts of the names of the measurements that the README shows. */
-export const HEADLINE = ['engines', 'capacity', 'flow', 'quotas'];
+export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'quotas'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];
@@ -59,6 +60,10 @@ export function measure(names: readonly MeasurementName[]): void {
     const words = command.replaceAll("'", '').split(' ');
     execFileSync(process.execPath, ['dist/bin/mete.js', ...words, '--json', file], { stdio: 'inherit' });
   }
+}
+
+export function isMeasured(name: MeasurementName): boolean {
+  return filesOf(name).every((file) => existsSync(file));
 }
 
 /** The stored result of each run. */

@@ -5,17 +5,17 @@ import { barChartFile } from '../../src/sim/report/bar-chart.js';
 import { curvesChart } from '../curves/chart.js';
 import { CONTENDERS } from '../curves/paths.js';
 import type { CurveRecord } from '../curves/points.js';
-import { FOLDER, resultsOf } from './measurements.js';
-import { stepsIn, TABLES, timeOf, warmRuns } from './tables.js';
+import { FOLDER, isMeasured, resultsOf } from './measurements.js';
+import { inUseCases, type Runs, stepsIn, TABLES, timeOf, warmRuns } from './tables.js';
 
 const PAGES = ['README.md', 'docs/performance.md'];
 const MARKED_PART = /^(<!-- figures: (\w+) -->)\n[^]*?^(<!-- end -->)$/gm;
 const ENGINES = ['native', 'typescript'] as const;
 
-function enginesChart(): string {
-  const runs = warmRuns();
-  const groups = stepsIn(runs).map((step) => ({
-    label: step,
+/** A bar for each engine in each group. */
+function enginesChart(title: string, steps: readonly { label: string; runs: Runs; step: string }[]): string {
+  const groups = steps.map(({ label, runs, step }) => ({
+    label,
     bars: ENGINES.map((name) => ({
       label: name,
       value: timeOf(runs, name, step).median,
@@ -23,7 +23,18 @@ function enginesChart(): string {
     })),
   }));
   const key = ENGINES.map((name) => ({ text: name, color: CONTENDERS[name].color }));
-  return barChartFile({ kind: 'bars', title: 'Warm times of both engines', unit: 'ms', groups, key });
+  return barChartFile({ kind: 'bars', title, unit: 'ms', groups, key });
+}
+
+function overviewChart(): string {
+  const runs = warmRuns();
+  const steps = stepsIn(runs).map((step) => ({ label: step, runs, step }));
+  return enginesChart('Warm times of both engines', steps);
+}
+
+function inUseChart(): string {
+  const steps = inUseCases().map(({ title, runs }) => ({ label: title, runs, step: 'round in use' }));
+  return enginesChart('A round of 10,000 agents and 1,000 frameworks', steps);
 }
 
 function withTables(page: string): string {
@@ -38,7 +49,8 @@ function withTables(page: string): string {
 export function generatedFiles(): Map<string, string> {
   const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
   return new Map([
-    [join(FOLDER, 'engines.svg'), enginesChart()],
+    [join(FOLDER, 'engines.svg'), overviewChart()],
+    ...(isMeasured('in-use') ? [[join(FOLDER, 'in-use.svg'), inUseChart()] as const] : []),
     [join(FOLDER, 'curves.svg'), curvesChart(runs, paths)],
     ...PAGES.map((page) => [page, withTables(page)] as const),
   ]);

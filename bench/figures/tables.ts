@@ -4,6 +4,7 @@ import type { LoadResult } from '../../src/sim/load/result.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
 import type { CurveRecord } from '../curves/points.js';
+import { IN_USE_METRICS } from '../harness/in-use.js';
 import { markdownTable } from '../harness/markdown.js';
 import { mesosFigure } from '../harness/mesos.js';
 import { shortDuration } from '../harness/numbers.js';
@@ -11,11 +12,11 @@ import type { ContenderName } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
 import { inPhase } from '../harness/report-overview.js';
 import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
-import { type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
+import { isMeasured, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
 
 const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
 
-type Runs = BenchRecord['runs'];
+export type Runs = BenchRecord['runs'];
 
 function runsOf(name: MeasurementName): Runs {
   return resultsOf<BenchRecord>(name)[0]!.runs;
@@ -25,8 +26,25 @@ export function warmRuns(): Runs {
   return runsOf('engines').map((run) => inPhase(run, 'warm'));
 }
 
+/** Without those of a cluster in use, which has its own table at the full size. */
 export function stepsIn(runs: Runs): string[] {
-  return runs[0]!.measurements.map(({ metric }) => metric);
+  return runs[0]!.measurements.map(({ metric }) => metric).filter((step) => !Object.hasOwn(IN_USE_METRICS, step));
+}
+
+/** By the names of the cases of `cluster-in-use`. */
+const IN_USE_TITLES: Readonly<Record<string, string>> = {
+  ports: 'tasks of 500 sizes with ports',
+  sizes: 'tasks of 500 sizes',
+  equal: 'equal tasks',
+  idle: 'no tasks',
+};
+
+export function inUseCases(): { title: string; runs: Runs }[] {
+  const all = runsOf('in-use');
+  return Object.entries(IN_USE_TITLES).map(([name, title]) => ({
+    title,
+    runs: all.filter((run) => run.case === name),
+  }));
 }
 
 export function timeOf(runs: Runs, contender: ContenderName, step: string): Estimate {
@@ -46,7 +64,7 @@ function engineCells(runs: Runs, step: string): string[] {
 
 function machine(): string {
   const { version, node, machine: used } = resultsOf<BenchRecord>('engines')[0]!;
-  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).flatMap((name) => {
+  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).filter(isMeasured).flatMap((name) => {
     const result = resultsOf<BenchRecord | LoadResult>(name)[0]!;
     const own = 'program' in result ? result.program : result.version;
     return own === version ? [] : `\`${name}\` (${own})`;
@@ -63,6 +81,14 @@ function engines(): string {
     return [step, ...engineCells(runs, step), mesos === null ? '' : shortDuration(mesos.ms)];
   });
   return markdownTable(['10,000 agents, 1,000 frameworks', ...ENGINES, 'Mesos, other machine'], rows);
+}
+
+function inUse(): string {
+  const rows = inUseCases().map(({ title, runs }) => {
+    const longest = shortDuration(timeOf(runs, 'native', 'longest cycle').median);
+    return [title, ...engineCells(runs, 'round in use'), longest];
+  });
+  return markdownTable(['a round of 10,000 agents and 1,000 frameworks', ...ENGINES, 'longest cycle, C++'], rows);
 }
 
 function growth(): string {
@@ -165,6 +191,7 @@ function workers(): string {
 /** By the name in a page's comment. */
 export const TABLES: Readonly<Record<string, () => string>> = {
   machine,
+  inUse,
   engines,
   growth,
   mainSteps,

@@ -104,17 +104,18 @@ export type MakeAllocator = (options?: Omit<AllocatorOptions, 'engine'>) => Hier
 
 /** The four contenders that run mete's allocator on different engines. */
 export function allocatorContenders<S extends Size>(
-  benchmark: (run: Run, size: S, make: MakeAllocator) => void,
+  benchmark: (run: Run, size: S, make: MakeAllocator, input?: unknown) => void,
 ): Record<Exclude<EngineContender, 'objects'>, Benchmark<S>> {
   const on =
     (contender: ContenderName): Benchmark<S> =>
-    (run, size) => {
+    (run, size, input) => {
       const engine = engineFactory(contender);
-      benchmark(run, size, (options = {}) => {
+      const make: MakeAllocator = (options = {}) => {
         const allocator = new HierarchicalAllocator({ ...options, engine });
         run.allocator = allocator;
         return allocator;
-      });
+      };
+      benchmark(run, size, make, input);
     };
   return {
     native: on('native'),

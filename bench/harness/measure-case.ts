@@ -68,16 +68,20 @@ export async function measureCase(
   }
   // Until here it kept the allocator of the warm-ups alive, and with it the compiled code.
   warmUp.allocator = null;
+
+  const peakMb = peakRssMb();
+  run.lastSteps?.();
+
   const measurements = [...run.timings].map(([metric, { samples, by }]) => {
     return { metric, by, ...summarize(samples), samples: thinned(samples, SAMPLES_KEPT) };
   });
   return {
     measurements,
-    results: first ?? [],
+    results: run.results,
     counters: run.counters,
     warnings: run.warnings,
     startRssMb,
-    peakRssMb: peakRssMb(),
+    peakRssMb: peakMb,
   };
 }
 

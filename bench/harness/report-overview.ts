@@ -1,6 +1,7 @@
 /** The table of `mete bench` without a problem, in 80 columns: both engines and their ratio, cold and warm. */
 import { groupBy } from '../../src/base/group-by.js';
 import { wrapWords } from '../../src/clients/cli/table.js';
+import { IN_USE_METRICS } from './in-use.js';
 import { mesosFigure } from './mesos.js';
 import { digits, shortDuration } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
@@ -12,9 +13,10 @@ export const PHASES = ['cold', 'warm'] as const;
 
 type Phase = (typeof PHASES)[number];
 
-/** A run with only the first sample of each process, or with the later half of its samples. */
+/** A run with only the first sample of each process, or with the later half. A cluster in use is measured only warm. */
 export function inPhase(run: RunRecord, phase: Phase): RunRecord {
-  const measurements = run.measurements.map((one) => {
+  const measured = run.measurements.filter(({ metric }) => phase === 'warm' || !Object.hasOwn(IN_USE_METRICS, metric));
+  const measurements = measured.map((one) => {
     const processes = samplesByProcess(one).map((all) =>
       phase === 'cold' ? all.slice(0, 1) : all.slice(all.length >> 1),
     );

@@ -1,6 +1,6 @@
 /**
- * The problem of `mete bench` without arguments: sorter, resource arithmetic, whole and small cycles on both engines.
- * Each repetition times each step once, so the first sample of a step is cold and the last ones are warm.
+ * The problem of `mete bench` without arguments: a cluster in use, sorter, resource arithmetic, whole and small cycles on
+ * both engines. Each repetition times each step once, so the first sample of a step is cold and the last ones are warm.
  */
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import { NodeState } from '../../../src/allocator/engine/opcodes.js';
@@ -9,10 +9,12 @@ import { EngineProgram } from '../../../src/allocator/program/program.js';
 import { scalar } from '../../../src/resources/lot.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { Resources } from '../../../src/resources/resources.js';
+import { tenthOf } from '../../../src/sim/in-use/workload.js';
 import { engineSorter } from '../full-sort/subject.js';
 import { addAndRun, type ClusterSize, playRound, prepareCluster, reportRows } from '../../harness/batches.js';
 import { agentId, createEach, FOREVER, INTERVAL_MS, recoverAll } from '../../harness/cluster.js';
 import { engineFactory } from '../../harness/contenders.js';
+import { IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
 import { type Benchmark, type ContenderName, ms, ns, problem, us } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 
@@ -133,6 +135,8 @@ function on(contender: ContenderName): Benchmark<ClusterSize> {
     timeArithmetic(run, contender);
     timeCycles(run, contender, size);
     timeSmallCycles(run, contender, size.agents);
+    run.lastSteps = () =>
+      timeInUse(run, new HierarchicalAllocator({ engine: engineFactory(contender) }), tenthOf(size));
   };
 }
 
@@ -140,10 +144,13 @@ export default problem<ClusterSize>({
   name: 'overview',
   title: 'Overview: the native engine against the TypeScript engine',
   shape:
-    'A sorter with one client for each framework; sums of four amounts; and the cluster of decline-offers through ' +
-    'the batch interface. A round declines all offers for a year and runs a cycle.',
+    'cluster-in-use with ports, on a tenth of the agents and frameworks; a sorter with one client for each ' +
+    'framework; sums of four amounts; and the cluster of decline-offers through the batch interface, where a round ' +
+    'declines all offers for a year and runs a cycle.',
   parameters: { agents: 'agents of the cluster', frameworks: 'frameworks, and clients of the sorter' },
   metrics: {
+    'round in use': { ...IN_USE_METRICS['round in use'], group: 'a cluster in use, a tenth as large' },
+    'longest cycle': IN_USE_METRICS['longest cycle'],
     'add clients': { ...us('add and activate all clients'), group: 'sorter' },
     'sort all clients': us('sort after the share of every client changed, listing names'),
     'sort after a change': us('allocate to one client and sort, listing numbers'),
@@ -162,8 +169,8 @@ export default problem<ClusterSize>({
     default: [{ name: 'large', size: { agents: 10_000, frameworks: 1000 }, repeats: 13, processes: 3 }],
   },
   phaseNotes: [
-    'A round declines all offers and runs a cycle. Resources.plus is the same code',
-    'with either engine.',
+    'In use, tasks of 500 sizes start, take ports and end. The other rounds decline',
+    'all offers. Resources.plus is the same code with either engine.',
     "* From another run on another machine: Mesos' own benchmarks, on 2 vCPUs of an",
     "  AMD EPYC. Mesos' round is only the cycle.",
   ],

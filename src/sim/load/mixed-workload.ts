@@ -52,6 +52,9 @@ export interface MixParameters {
 /** Interval of probe tasks. It equals their run time, so that a probe never exceeds its share. */
 const PROBE_MS = 10_000;
 
+/** Jobs of many sizes need one of so many amounts, in equal steps up to twice that of their kind. */
+const SIZE_STEPS = { cpus: 40, mem: 64 };
+
 interface Member {
   readonly plan: FrameworkPlan;
   readonly profile: Profile;
@@ -109,12 +112,22 @@ function shapeOf({ need, jobTasks, lengthMs }: Profile, parameters: MixParameter
   return { count: parameters.jobTasks ?? jobTasks, need: { cpus: taskCpus, mem: taskMem }, lengthMs: taskLengthMs };
 }
 
-/** The tasks of each kind of framework in the mix. Those of probes are fixed, and do not count for the rate. */
+function randomNeed(usual: Need, random: Random): Need {
+  const amountOf = (kind: 'cpus' | 'mem'): number => {
+    const share = random.whole(1, SIZE_STEPS[kind]) / SIZE_STEPS[kind];
+    return Math.max(1, Math.round(2000 * usual[kind] * share)) / 1000;
+  };
+  return { cpus: amountOf('cpus'), mem: amountOf('mem') };
+}
+
+/** The largest tasks of each kind of framework in the mix. Those of probes are fixed, and do not count for the rate. */
 export function shapesOf(parameters: MixParameters): (TaskShape & { readonly isProbe: boolean })[] {
   return parseMix(parameters.mix).map(({ profile: name }) => {
     const profile = PROFILES[name]!;
     const { need, jobTasks: count, lengthMs, isProbe = false } = profile;
-    return { ...(isProbe ? { need, count, lengthMs } : shapeOf(profile, parameters)), isProbe };
+    const shape = isProbe ? { need, count, lengthMs } : shapeOf(profile, parameters);
+    const twice = { cpus: 2 * shape.need.cpus, mem: 2 * shape.need.mem };
+    return { ...shape, need: profile.hasManySizes === true ? twice : shape.need, isProbe };
   });
 }
 
@@ -162,14 +175,14 @@ function* jobs(
   const { tasks, arrivals, lengthSpread } = parameters;
   const { rate, atOnce } = submissionRate;
   const members = all.flatMap(({ profile }, framework) =>
-    takesJobs(profile) ? [{ shape: shapeOf(profile, parameters), framework }] : [],
+    takesJobs(profile) ? [{ profile, shape: shapeOf(profile, parameters), framework }] : [],
   );
   const most = tasks === 0 ? Infinity : tasks;
   let atMs = 0;
   let submitted = 0;
   for (let job = 0; submitted < most && members.length > 0; job++) {
-    const { framework, shape } = members[job % members.length]!;
-    const { need } = shape;
+    const { framework, profile, shape } = members[job % members.length]!;
+    const need = profile.hasManySizes === true ? randomNeed(shape.need, random) : shape.need;
     const count = Math.min(most - submitted, shape.count);
     const lengthMs = randomLength(shape.lengthMs, lengthSpread, random);
     yield { atMs, framework, job, count, need, lengthMs };

@@ -11,6 +11,8 @@ export interface Profile {
   readonly about: string;
   readonly behavior: OfferBehavior;
   readonly need: Need;
+  /** The tasks of each job need another size, up to twice `need`. */
+  readonly hasManySizes?: boolean;
   /** Tasks per job. */
   readonly jobTasks: number;
   /** Infinity: until the test ends. */
@@ -23,6 +25,14 @@ const { service, ci, dispatcher } = MESOS_KINDS;
 
 /** The kinds that differ only in how they handle offers have the same jobs. */
 const SMALL_JOBS = { need: { cpus: 0.5, mem: 256 }, jobTasks: 10, lengthMs: 1000 };
+
+/** The kinds of the scenario `mixed-tasks`. With one task per offer, the tasks spread over the agents. */
+const SPREAD_JOBS = {
+  behavior: { ...DEFAULT_BEHAVIOR, tasksPerOffer: 1 },
+  need: { cpus: 2, mem: 4096 },
+  jobTasks: 8,
+  lengthMs: 20_000,
+};
 
 export const PROFILES: Readonly<Record<string, Profile>> = {
   batch: {
@@ -80,6 +90,14 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     need: { cpus: 0.5, mem: 128 },
     jobTasks: 10,
     lengthMs: 5000,
+  },
+  equal: { ...SPREAD_JOBS, about: 'equal tasks, one per offer' },
+  sizes: { ...SPREAD_JOBS, about: 'the same, but each job has a random size, up to twice this', hasManySizes: true },
+  ports: {
+    ...SPREAD_JOBS,
+    about: 'as sizes, and each task takes a random port',
+    behavior: { ...SPREAD_JOBS.behavior, takesPorts: true },
+    hasManySizes: true,
   },
   probe: {
     about: 'one 10 s task every 10 s, with its latency reported separately',

@@ -64,7 +64,7 @@ export interface Scenario {
   readonly preset?: keyof typeof PRESETS;
   readonly parameters: ScenarioParameters;
   /** Variants that `--size` selects: their named workloads, and the parameters that differ. The first is the default. */
-  readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
+  readonly sizes?: Readonly<Record<string, { readonly preset?: string } & Partial<ScenarioParameters>>>;
   /** The scenario submits jobs; absent: it has frameworks. */
   readonly jobs?: JobCase;
   /** Offer timeout of the master; absent: none. */

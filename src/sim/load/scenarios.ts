@@ -1,12 +1,13 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
 import { invalid } from '../../base/errors.js';
 import { ownValue } from '../../base/fields.js';
+import { parseResources } from '../../resources/parse-text.js';
 import { gangRoomOf, withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
 import type { DecimalSign } from '../workloads/model/trace-number.js';
 import type { DateOrder } from '../workloads/model/trace-time.js';
-import { withBehavior, type Workload } from '../workloads/model/workload.js';
+import { type AgentGroup, withBehavior, type Workload } from '../workloads/model/workload.js';
 import { jobScenarios } from './jobs/job-scenarios.js';
 import { agentGroupsOf, mixedWorkload, shapesOf } from './mixed-workload.js';
 import type { JobCase, Scenario, ScenarioParameters } from './scenario-types.js';
@@ -82,6 +83,19 @@ const LARGE: ScenarioParameters = {
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   steady: { about: 'short tasks at a steady rate', parameters: STEADY },
+  'mixed-tasks': {
+    about: 'tasks of many sizes take ports on 5,000 agents; --size sizes: without ports; equal: of one size',
+    sizes: { ports: {}, sizes: { mix: 'sizes:20' }, equal: { mix: 'equal:20' } },
+    parameters: {
+      ...STEADY,
+      agents: 5000,
+      agentResources: 'cpus:64;mem:256000;ports:[31000-32000]',
+      mix: 'ports:20',
+      lengthSpread: 0.4,
+      warmUpMs: 35_000,
+      durationMs: 60_000,
+    },
+  },
   c1m: {
     about: '1,000 jobs of 1,000 tasks on 5,000 agents, all running at once, as in the C1M challenge of Nomad',
     parameters: {
@@ -254,14 +268,23 @@ export function longestTaskMs(setup: Setup): number {
 }
 
 /** Throws MeteError INVALID_ARGUMENT if a task fits no agent. Traces skip such tasks, and scripts shrink theirs. */
-export function checkTasksFit(setup: Setup, { agents, batches }: Workload): void {
+export function checkTasksFit(setup: Setup, { agents, frameworks, batches }: Workload): void {
+  const resources = [...new Set(agents.map((group) => group.resources))].join(' ');
+  const hasPorts = (group: AgentGroup): boolean =>
+    parseResources(group.resources).lots.some(
+      ({ descriptor, ranges }) => descriptor.name === 'ports' && ranges.length > 0,
+    );
+  if (frameworks.some(({ behavior }) => behavior.takesPorts === true) && !agents.some(hasPorts)) {
+    const hint = 'add ports:[31000-32000] to --agents or --agent-resources';
+    throw invalid('resources of agents', resources, 'tasks take ports, and no agent has any', hint);
+  }
+
   const isNamed = setup.trace === undefined && findScenario(setup.scenario).preset !== undefined;
   const tasks = isMixed(setup) ? shapesOf(setup.parameters) : isNamed ? batches() : [];
   const roomOf = gangRoomOf(agents);
   for (const { need } of tasks) {
     if (roomOf(need, undefined) > 0) continue;
 
-    const resources = [...new Set(agents.map((group) => group.resources))].join(' ');
     const reason = `a task of ${need.cpus} cpus and ${need.mem} MB fits no agent`;
     const hint = `give agents more with --agents or --agent-resources${isNamed ? '' : ', or lower --task-cpus or --task-mem'}`;
     throw invalid('resources of agents', resources, reason, hint);
@@ -284,11 +307,12 @@ function sized(name: string, scenario: Scenario, size: string): Scenario {
   const { sizes = {}, parameters } = scenario;
   const names = Object.keys(sizes);
   if (!names.includes(size)) {
-    const hint = names.length === 0 ? 'remove it, or use the scenario kueue' : `use one of ${names.join(', ')}`;
+    const hint =
+      names.length === 0 ? 'remove it, or use the scenario kueue or mixed-tasks' : `use one of ${names.join(', ')}`;
     throw invalid('--size', size, `${name} has no such size`, hint);
   }
   const { preset, ...own } = sizes[size]!;
-  return { ...scenario, preset, parameters: { ...parameters, ...own } };
+  return { ...scenario, ...(preset === undefined ? {} : { preset }), parameters: { ...parameters, ...own } };
 }
 
 /** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */

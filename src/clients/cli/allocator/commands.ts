@@ -5,8 +5,10 @@ import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import type { Fields } from '../../../base/fields.js';
 import { chooseTransport } from '../../../platform/transport/choose-transport.js';
 import { loadUwsLibrary } from '../../../platform/transport/load-uws.js';
+import { tenthOf } from '../../../sim/in-use/workload.js';
 import { demonstrateCycle } from './demo-cycle.js';
 import { demonstrateDrf } from './demo-drf.js';
+import { demonstrateInUse } from './demo-in-use.js';
 import { ENGINE_SETTINGS, TRANSPORT_SETTINGS } from '../../../daemon/settings/common-settings.js';
 import { type ClientFlags, withClientFlags } from '../client-flags.js';
 import { printClusterVersions } from '../cluster-versions.js';
@@ -28,6 +30,12 @@ function demonstrate(flags: DemoFlags, context: CommandContext): void {
   if (chosen.name === 'native') engines.push(chooseEngine('typescript'));
   out('Dominant resource fairness (DRF) step by step: two users share 9 CPUs and 18 GB.\n');
   out(demonstrateDrf(chosen.factory));
+
+  const inUse = tenthOf(flags);
+  out(`\nA cluster in use: ${inUse.agents} agents, ${inUse.frameworks} frameworks; tasks of 500 sizes take ports.`);
+  out('A round makes offers, launches tasks on a quarter of them, and ends other tasks.\n');
+  out(demonstrateInUse(engines, inUse));
+
   const { agents, frameworks } = flags;
   out(`\nAllocation cycles: ${agents} agents, ${frameworks} frameworks; all offers are declined.\n`);
   out(demonstrateCycle(engines, { agents, frameworks }));
@@ -59,9 +67,14 @@ export function addAllocatorCommands(program: Command, context: CommandContext, 
     });
   withSettings(program.command('demo'), ENGINE_SETTINGS)
     .summary('demonstrate the allocator')
-    .description('demonstrate the allocator: DRF step by step, then large allocation cycles on both engines')
-    .option('--agents <n>', 'number of agents in the large cycles', count, 10_000)
-    .option('--frameworks <n>', 'number of frameworks in the large cycles', count, 1_000)
+    .description('demonstrate the allocator: DRF step by step, then a cluster in use and large cycles on both engines')
+    .option('--agents <n>', 'number of agents in the large cycles; the cluster in use has a tenth', count, 10_000)
+    .option(
+      '--frameworks <n>',
+      'number of frameworks in the large cycles; the cluster in use has a tenth',
+      count,
+      1_000,
+    )
     .action((flags: DemoFlags) => {
       demonstrate(flags, context);
     });

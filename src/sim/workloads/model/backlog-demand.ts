@@ -59,9 +59,10 @@ export function demandOfBacklog({ waiting }: Backlog, behavior: OfferBehavior): 
   return requests;
 }
 
-export function requestOf(stated: StatedTasks, { statesDurations = false }: OfferBehavior): DemandRequestMessage {
+export function requestOf(stated: StatedTasks, behavior: OfferBehavior): DemandRequestMessage {
+  const { statesDurations = false, takesPorts = false } = behavior;
   const { needs, priority, job, left: count } = stated;
-  const resources: Record<string, number> = {};
+  const resources: Record<string, number> = takesPorts ? { ports: 1 } : {};
   for (const [name, milli] of Object.entries(needs)) if (milli > 0) resources[name] = milli / 1000;
   const request: DemandRequestMessage = { resources, count };
   if (priority !== 0) request.priority = priority;

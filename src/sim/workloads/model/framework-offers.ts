@@ -11,6 +11,7 @@ import { type AssignedTask, jobFor, takeForOffer, takeJob } from './backlog.js';
 import type { FrameworkOutlet, LaunchedTask, SimulatedFramework } from './framework-state.js';
 import { ordinalOfHost } from './simulated-agent.js';
 import { sleepCommand } from './sleep-task.js';
+import { countPorts, portsOf, takePort } from './task-ports.js';
 import type { TaskBatch } from './workload.js';
 
 export function stateDemand(framework: SimulatedFramework): DemandMessage {
@@ -90,11 +91,12 @@ export function respondToOffers(
 }
 
 /** `offersLeft` includes this offer. */
-function maxTasksOn({ plan, backlog }: SimulatedFramework, { hostname }: OfferMessage, offersLeft: number): number {
-  const { tasksPerOffer, placement, usesOneAgentIn } = plan.behavior;
-  if (usesOneAgentIn !== undefined && ordinalOfHost(hostname) % usesOneAgentIn !== 0) return 0;
+function maxTasksOn({ plan, backlog }: SimulatedFramework, offer: OfferMessage, offersLeft: number): number {
+  const { tasksPerOffer, placement, usesOneAgentIn, takesPorts = false } = plan.behavior;
+  if (usesOneAgentIn !== undefined && ordinalOfHost(offer.hostname) % usesOneAgentIn !== 0) return 0;
 
-  return placement === 'spread' ? Math.min(tasksPerOffer, Math.ceil(backlog.count / offersLeft)) : tasksPerOffer;
+  const most = takesPorts ? Math.min(tasksPerOffer, countPorts(portsOf(offer))) : tasksPerOffer;
+  return placement === 'spread' ? Math.min(most, Math.ceil(backlog.count / offersLeft)) : most;
 }
 
 /** Launches jobs in their order, while the offers have an agent for each task. Offers of one agent are combined. */
@@ -168,12 +170,14 @@ function launch(
   outlet: FrameworkOutlet,
 ): void {
   const prefix = framework.taskPrefix ?? framework.plan.name;
-  const { taskLabels = 0 } = framework.plan.behavior;
+  const { taskLabels = 0, takesPorts = false } = framework.plan.behavior;
   const taskInfos: TaskInfo[] = [];
   const gang = offers[0]!.gang === undefined ? undefined : { tasks: new Set<TaskId>(), lost: 0 };
   /** Tasks of a job share their description, so that it is sent once. */
   let job: { batch: TaskBatch; name: string; command: CommandInfo } | undefined;
-  for (const [i, { id, agentId }] of offers.entries()) {
+  for (const [i, offer] of offers.entries()) {
+    const { id, agentId } = offer;
+    const ports = takesPorts ? portsOf(offer) : null;
     framework.offers.delete(id);
     let task: LaunchedTask | undefined;
     for (const { batch, resources } of taken[i]!) {
@@ -187,6 +191,7 @@ function launch(
       if (job?.batch !== batch) job = { batch, name: `job ${batch.job}`, command: sleepCommand(batch.lengthMs) };
       const info: TaskInfo = { name: job.name, taskId, agentId, resources, command: job.command };
       if (taskLabels > 0) info.labels = labelsOf(taskId, taskLabels);
+      if (ports !== null) info.resources = [...resources, takePort(ports, framework.random)];
       taskInfos.push(info);
     }
   }

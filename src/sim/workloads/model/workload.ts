@@ -55,6 +55,8 @@ export interface OfferBehavior {
   readonly requiredAttribute?: string;
   /** The number of labels of each task. The first has the id of the task, so that no two tasks are equal. */
   readonly taskLabels?: number;
+  /** Each task takes a random port of its offer. */
+  readonly takesPorts?: boolean;
   /** Share of its tasks that it kills early. */
   readonly killShare: number;
 }

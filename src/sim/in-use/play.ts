@@ -1,0 +1,90 @@
+/** Plays and times the rounds of a cluster in use. A round is a cycle, the answers to its offers, and the ends of tasks. */
+import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import type { HeldResources } from '../../allocator/model.js';
+import { callsWithObjects, type Timed } from './calls.js';
+import { type InUseOptions, InUseWorkload } from './workload.js';
+
+const ROUNDS = 70;
+/** These rounds fill the cluster, and V8 compiles the code. */
+const WARM_UP_ROUNDS = 40;
+const ROUND_INTERVAL_MS = 1000;
+
+export interface RoundTimes {
+  cycleMs: number;
+  answersMs: number;
+  endsMs: number;
+}
+
+export interface InUseResult {
+  /** The mean and the longest are those of the rounds after the warm-up. */
+  readonly meanRound: RoundTimes;
+  readonly longestCycleMs: number;
+  readonly runningTasks: number;
+  /** A hash of all offers, in their order. */
+  readonly digest: number;
+}
+
+export function totalMs({ cycleMs, answersMs, endsMs }: RoundTimes): number {
+  return cycleMs + answersMs + endsMs;
+}
+
+/** FNV-1a over numbers. It makes no texts, whose collection would fall into the timed calls. */
+function withOffers(digest: number, offers: readonly HeldResources[]): number {
+  let hash = digest;
+  const add = (value: number): void => void (hash = Math.imul(hash ^ value, 0x01000193));
+
+  for (const { resources } of offers) add(resources.lots.length);
+  for (const { frameworkId, agentId, resources } of offers) {
+    add(Number(frameworkId.slice(1)));
+    add(Number(agentId.slice(1)));
+    for (const { amountMilli, ranges } of resources.lots) {
+      add(amountMilli);
+      for (const bound of ranges) add(bound);
+    }
+  }
+  return hash >>> 0;
+}
+
+/** `durationMsOf` runs a step and returns its duration. REQUIRES: the allocator is empty. */
+export function playInUse(
+  allocator: HierarchicalAllocator,
+  options: InUseOptions,
+  durationMsOf: (step: () => void) => number,
+): InUseResult {
+  const workload = new InUseWorkload(options);
+  for (const framework of workload.frameworks()) allocator.addFramework(framework);
+  for (const agent of workload.agents()) allocator.addAgent(agent);
+
+  const calls = callsWithObjects(allocator);
+  const rounds: RoundTimes[] = [];
+  let digest = 0;
+  for (let round = 0; round < ROUNDS; round++) {
+    const times = { cycleMs: 0, answersMs: 0, endsMs: 0 };
+    const timedAs =
+      (part: keyof RoundTimes): Timed =>
+      (step) => {
+        times[part] = durationMsOf(() => {
+          step();
+          allocator.counters(); // applies what is buffered for the engine
+        });
+      };
+
+    const offers = calls.cycle(round * ROUND_INTERVAL_MS, timedAs('cycleMs'));
+    digest = withOffers(digest, offers);
+
+    const launched = offers.map((offer) => workload.launch(round, offer));
+    calls.answer(launched, timedAs('answersMs'));
+    calls.end(workload.takeEnded(round), timedAs('endsMs'));
+    rounds.push(times);
+  }
+
+  const measured = rounds.slice(WARM_UP_ROUNDS);
+  const meanOf = (part: keyof RoundTimes): number =>
+    measured.reduce((sum, times) => sum + times[part], 0) / measured.length;
+  return {
+    meanRound: { cycleMs: meanOf('cycleMs'), answersMs: meanOf('answersMs'), endsMs: meanOf('endsMs') },
+    longestCycleMs: Math.max(...measured.map(({ cycleMs }) => cycleMs)),
+    runningTasks: workload.runningTasks,
+    digest,
+  };
+}

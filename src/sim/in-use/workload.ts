@@ -1,0 +1,119 @@
+/**
+ * A cluster in use: its agents and frameworks, which offers get a task, and when the tasks end. It makes no call of
+ * the allocator; calls.ts does.
+ *
+ * While the cluster fills, each offer gets a task. Later a quarter of them does. A task runs for 1 to 80 rounds, and the
+ * rest of its offer is declined.
+ */
+import type { AgentOptions, Filters, FrameworkOptions, HeldResources } from '../../allocator/model.js';
+import { parseResources } from '../../resources/parse-text.js';
+import type { Resources } from '../../resources/resources.js';
+
+/**
+ * - `idle`: no task is launched, as in Mesos' benchmarks.
+ * - `equal`: there is one size of task and of agent.
+ * - `sizes`: there are 500 sizes of tasks, and 4 of agents.
+ * - `ports`: as `sizes`, and each task takes a random port.
+ */
+export const TASK_KINDS = ['idle', 'equal', 'sizes', 'ports'] as const;
+export type TaskKind = (typeof TASK_KINDS)[number];
+
+export interface InUseOptions {
+  readonly agents: number;
+  readonly frameworks: number;
+  readonly tasks: TaskKind;
+  readonly seed: number;
+}
+
+export const DEFAULT_SEED = 7;
+export const DECLINE: Filters = { refuseSeconds: 5 };
+
+const LAST_FILLING_ROUND = 20;
+const LONGEST_TASK_ROUNDS = 80;
+const FIRST_PORT = 31_000;
+const PORTS = 1001;
+
+/** `size` and `port` are shared with other tasks, so that the workload itself needs little memory. */
+export interface Task extends Omit<HeldResources, 'resources'> {
+  readonly size: Resources;
+  readonly port: Resources | null;
+}
+
+export function resourcesOf({ size, port }: Task): Resources {
+  return port === null ? size : size.plus(port);
+}
+
+/** The workload with ports on a tenth of a cluster, for commands that must end soon: it has 70 rounds. */
+export function tenthOf({ agents, frameworks }: Pick<InUseOptions, 'agents' | 'frameworks'>): InUseOptions {
+  return { agents: Math.ceil(agents / 10), frameworks: Math.ceil(frameworks / 10), tasks: 'ports', seed: DEFAULT_SEED };
+}
+
+export class InUseWorkload {
+  runningTasks = 0;
+  private randomState: number;
+  private readonly isMixed: boolean;
+  private readonly sizes: readonly Resources[];
+  private readonly ports: readonly Resources[];
+  /** The running tasks, by the round in which they end. */
+  private readonly ends: Task[][] = [];
+
+  constructor(private readonly options: InUseOptions) {
+    this.randomState = options.seed;
+    this.isMixed = options.tasks === 'sizes' || options.tasks === 'ports';
+    this.sizes = this.isMixed
+      ? Array.from({ length: 500 }, () => this.randomSize())
+      : [parseResources('cpus:2;mem:4096;disk:2500')];
+    this.ports = Array.from({ length: PORTS }, (_, i) => parseResources(`ports:[${FIRST_PORT + i}-${FIRST_PORT + i}]`));
+  }
+
+  /** They are in 100 teams of 10 organizations. Ids are a letter and a number. */
+  *frameworks(): Generator<FrameworkOptions> {
+    for (let i = 0; i < this.options.frameworks; i++) {
+      yield { id: `f${i}`, roles: [`org${i % 10}/team${i % 100}`], capabilities: ['MULTI_ROLE'] };
+    }
+  }
+
+  /** Each has its own `Resources`, as if decoded from its own message. */
+  *agents(): Generator<AgentOptions> {
+    const ports = `ports:[${FIRST_PORT}-${FIRST_PORT + PORTS - 1}]`;
+    for (let i = 0; i < this.options.agents; i++) {
+      const size = this.isMixed ? 1 + (i % 4) : 3;
+      yield { id: `a${i}`, total: parseResources(`cpus:${16 * size};mem:${64_000 * size};disk:500000;${ports}`) };
+    }
+  }
+
+  /** The task that is launched on an offer; null if the whole offer is declined. */
+  launch(round: number, { frameworkId, agentId, role, resources }: HeldResources): Task | null {
+    const { tasks } = this.options;
+    if (tasks === 'idle' || (round > LAST_FILLING_ROUND && this.below(4) !== 0)) return null;
+
+    const size = this.sizes[this.below(this.sizes.length)]!;
+    const port = tasks === 'ports' ? this.ports[this.below(PORTS)]! : null;
+    if (!resources.contains(size) || (port !== null && !resources.contains(port))) return null;
+
+    const task = { frameworkId, agentId, role, size, port };
+    (this.ends[round + 1 + this.below(LONGEST_TASK_ROUNDS)] ??= []).push(task);
+    this.runningTasks++;
+    return task;
+  }
+
+  /** Removes and returns the tasks that end in a round. */
+  takeEnded(round: number): Task[] {
+    const ended = this.ends[round]?.splice(0) ?? [];
+    this.runningTasks -= ended.length;
+    return ended;
+  }
+
+  private randomSize(): Resources {
+    const cpus = (1 + this.below(40)) / 10;
+    const mem = 128 * (1 + this.below(64));
+    const disk = 100 * (1 + this.below(50));
+    return parseResources(`cpus:${cpus};mem:${mem};disk:${disk}`);
+  }
+
+  /** An integer from 0 to n - 1, from a linear congruential generator. Its lowest bits are not random. */
+  private below(n: number): number {
+    this.randomState = (Math.imul(this.randomState, 1_664_525) + 1_013_904_223) >>> 0;
+    return (this.randomState >>> 8) % n;
+  }
+}
