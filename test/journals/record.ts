@@ -11,7 +11,7 @@ const launch = (...taskInfos) => ({ type: 'LAUNCH', launch: { taskInfos } });
 const hasRoom = (offer) =>
   offer.resources.some((one) => one.name === 'cpus' && one.scalar >= 2 && !one.reservations?.length);
 
-function decline(peer, offers, refuseSeconds): void {
+export function decline(peer, offers, refuseSeconds): void {
   if (offers.length > 0)
     peer.send({ type: 'DECLINE', offerIds: offers.map(({ id }) => id), filters: { refuseSeconds } });
 }
@@ -110,7 +110,7 @@ function isShort(taskId): boolean {
   return /[13579]$/.test(taskId);
 }
 
-function runAgent(agent, later): void {
+export function runAgent(agent, later): void {
   for (const {
     frameworkInfo,
     task: { taskId },
@@ -129,8 +129,8 @@ function runAgent(agent, later): void {
   }
 }
 
-/** Returns the outcome and the effects of the master. */
-export function recordFrameworks(path, program, seed) {
+/** An elected master whose events go to a journal. */
+export function recordedWorld(path, program, seed) {
   const settings = { startMs: START_MS, reofferIntervalMs: 5, allocator: { seed, firstOffers: 8 } };
   const engine = (options) => new TypeScriptEngine(options);
   const world = new World({ ...settings, allocator: { ...settings.allocator, engine } });
@@ -147,7 +147,12 @@ export function recordFrameworks(path, program, seed) {
     feed(event);
   };
   world.recover();
+  return { world, journal };
+}
 
+/** Returns the outcome and the effects of the master. */
+export function recordFrameworks(path, program, seed) {
+  const { world, journal } = recordedWorld(path, program, seed);
   const capabilities = [...ABLE, 'AGENT_OPERATION_FEEDBACK'];
   const agents = Array.from({ length: 12 }, () => world.agent('cpus:4;mem:1024;disk:1000', { capabilities }));
   const frameworks = [holding, reviving, stateful].map((start) => start(world));
