@@ -15,6 +15,7 @@ import { exportScenario } from '../../src/sim/replay/export.js';
 import { openReplay } from '../../src/sim/replay/journal-replay.js';
 import { outcomeOf } from '../journals/outcome.js';
 import { recordFrameworks } from '../journals/record.js';
+import { recordRaces } from '../journals/record-races.js';
 
 const { factory } = chooseEngine('typescript');
 const folder = mkdtempSync(join(tmpdir(), 'mete-older-journals-'));
@@ -71,6 +72,14 @@ for (const version of ['0.2.0', '0.3.0']) {
   });
 }
 
+test('a journal of 0.5.0 with lost races, filters and stated demand on unlike agents ends with its recorded tasks', () => {
+  const path = (extension) => fileURLToPath(new URL(`../journals/races-0.5.0.${extension}`, import.meta.url));
+  const { outcome, effects, notes } = play(path('journal'));
+  assert.deepEqual(outcome, readFileSync(path('txt'), 'utf8').trimEnd().split('\n'));
+  assert.equal(effects.filter(({ message }) => message?.status?.state === 'TASK_LOST').length, 48);
+  assert.match(notes, /follows the journal.*\n.*rejected 48 tasks.*$/);
+});
+
 test('a task that is launched just before the end of a journal is staging', () => {
   const { outcome } = playChanged((events) => events.slice(0, events.findIndex(launches('t5')) + 1));
   assert.match(outcome.join('\n'), /^task reviving t5 TASK_STAGING /m);
@@ -117,4 +126,11 @@ test('a journal of this version replays exactly, and its offers are explained as
     assert.ok(text.startsWith(`${id}: ${agentId} `.replaceAll('master-', '')), text);
     assert.match(text, / to (\S+ for \S+), by event [^]*\n {2}\1: offered/);
   }
+});
+
+test('a journal of this version with races replays exactly', () => {
+  const path = join(folder, 'races');
+  const live = recordRaces(path, 'test', 1);
+  const { effects, outcome } = play(path);
+  assert.deepEqual({ effects, outcome }, live);
 });

@@ -19,7 +19,7 @@ import { type Follower, followJournal } from './older/follower.js';
 const RULES_SINCE_VERSION = 6;
 
 /** The same for today's flow of offers, and the division of agents among stated demands. */
-const FLOW_SINCE_VERSION = 8;
+const FLOW_SINCE_VERSION = 9;
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {

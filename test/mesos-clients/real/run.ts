@@ -11,6 +11,7 @@ import { SLURM_CLIENTS } from '../../clients/slurm/real/clients.js';
 import { openGround } from '../../e2e/ground.js';
 import { AVMESOS } from './avmesos.js';
 import { type Check, type Client, MissingTool, Unavailable } from './client.js';
+import { FENZO } from './fenzo.js';
 import { FLINK } from './flink.js';
 import { JAVA_DRIVERS } from './java-drivers.js';
 import { MESOS_GO } from './mesos-go.js';
@@ -30,6 +31,7 @@ const CLIENTS: readonly Client[] = [
   SINGULARITY,
   TFMESOS2,
   FLINK,
+  FENZO,
   NAGIOS,
 ];
 

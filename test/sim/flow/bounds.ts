@@ -15,6 +15,9 @@ export const ANSWER_MS = 1500;
 /** For so long an offer is exclusive, an ACCEPT may wait, and a framework may hold its whole share. */
 export const EXCLUSIVE_MS = 10_000;
 
+/** For so long an ACCEPT may name a rescinded offer. */
+export const RESCINDED_MS = 120_000;
+
 /** A client that launches nothing gets events up to this size, at intervals that grow up to this time. */
 export const WHOLE_EVENT = 1000;
 export const WHOLE_EVENT_MS = 64_000;

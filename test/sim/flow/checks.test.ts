@@ -123,6 +123,19 @@ test('an optimistic offer may be rescinded, and its ACCEPT may fail, when a task
   assert.deepEqual([...rescinded.breaches, ...lost.breaches], []);
 });
 
+test('a task that fits may be lost on a rescinded offer only after two minutes', () => {
+  const verdicts = [120_000, 120_001].map((ms) =>
+    scripted((master) => {
+      const offer = master.oldOffer('b');
+      master.rescind(offer);
+      launchThree(master);
+      master.wait(ms);
+      master.drop(master.accept(offer, 1));
+    }),
+  );
+  assert.deepEqual(verdicts.map(namesOf), [['needless-loss'], []]);
+});
+
 test('a framework that keeps only offers too small for its tasks still has exclusive offers', () => {
   const verdict = scripted((master) => {
     master.launch(master.accept(master.offer('a'), 1));

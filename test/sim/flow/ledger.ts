@@ -1,6 +1,6 @@
 /** Who holds what, as far as a master's messages show it. It imports no code of master or allocator. */
 import { add, type Amount, amountOf, fits, nothing, total } from './amount.js';
-import { ANSWER_MS, EXCLUSIVE_MS } from './bounds.js';
+import { ANSWER_MS, EXCLUSIVE_MS, RESCINDED_MS } from './bounds.js';
 import { behaviorOf, type Member, type Play, type Work } from './play.js';
 
 export interface Agent {
@@ -26,10 +26,10 @@ export interface Offer extends Task {
   readonly madeMs: number;
 }
 
-/** An ACCEPT, with the resources of all its tasks. */
+/** One task of an ACCEPT. */
 export interface Accept extends Task {
   readonly atMs: number;
-  /** Whether all its offers were outstanding when it arrived, and whether all had to be exclusive. */
+  /** Whether the call could name all its offers when it arrived, and whether all had to be exclusive. */
   readonly isValid: boolean;
   readonly isExclusive: boolean;
 }
@@ -109,7 +109,7 @@ export class Step {
   readonly events: Offer[][] = [];
   readonly launched: Task[] = [];
   readonly rescinded: Offer[] = [];
-  /** ACCEPTs whose tasks were launched, or refused. */
+  /** The tasks of ACCEPTs that were launched, or refused. */
   readonly answered: { accept: Accept; isLost: boolean }[] = [];
 }
 
@@ -129,6 +129,8 @@ export class Ledger {
   private readonly clientsByKey = new Map<number | string, Client>();
   private readonly agentsByKey = new Map<number | string, Agent>();
   private readonly offers = new Map<string, Offer>();
+  /** Rescinded offers that no call has named since. */
+  private readonly rescinded = new Map<string, { offer: Offer; atMs: number }>();
   private openStep: Step | null = null;
 
   constructor(
@@ -277,7 +279,9 @@ export class Ledger {
   private respond(client: Client, { type, offerIds, operations = [], filters }): void {
     const { nowMs } = this;
     this.noteHolding(client);
-    const offers = offerIds.filter((id) => this.offers.has(id)).map((id) => this.remove(id));
+    const open = offerIds.filter((id) => this.offers.has(id)).map((id) => this.remove(id));
+    const rescinded = offerIds.flatMap((id) => this.takeRescinded(id) ?? []);
+    const offers = type === 'ACCEPT' ? [...open, ...rescinded] : open;
     const tasks = operations.flatMap(({ launch }) => launch.taskInfos);
     const needed = total(tasks.map(({ resources }) => amountOf(resources)));
 
@@ -299,17 +303,19 @@ export class Ledger {
     if (tasks.length === 0) return;
 
     const isValid = offers.length === offerIds.length;
-    const isExclusive = isValid && offers.every((offer) => this.isExclusive(offer));
-    const accept = {
-      ...needed,
-      client,
-      agent: this.agentsByKey.get(tasks[0].agentId),
-      atMs: nowMs,
-      isValid,
-      isExclusive,
-    };
+    const isExclusive = open.length === offerIds.length && open.every((offer) => this.isExclusive(offer));
     client.accepts.push(nowMs);
-    for (const { taskId } of tasks) this.accepted.set(taskId, accept);
+    for (const { taskId, agentId, resources } of tasks) {
+      const agent = this.agentsByKey.get(agentId);
+      this.accepted.set(taskId, { ...amountOf(resources), client, agent, atMs: nowMs, isValid, isExclusive });
+    }
+  }
+
+  /** The rescinded offer, if a call may still name it. No later call may. */
+  private takeRescinded(id: string): Offer | undefined {
+    const { offer, atMs } = this.rescinded.get(id) ?? {};
+    this.rescinded.delete(id);
+    return this.nowMs - atMs <= RESCINDED_MS ? offer : undefined;
   }
 
   private rescind(id: string): void {
@@ -319,6 +325,7 @@ export class Ledger {
 
     this.noteHolding(offer.client);
     this.step.rescinded.push(this.remove(id));
+    if (!offer.client.statesDemand) this.rescinded.set(id, { offer, atMs: this.nowMs });
     this.log?.(this.nowMs, `RESCIND from ${offer.client.member.name}: ${namesOf([offer])}`);
   }
 

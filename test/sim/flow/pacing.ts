@@ -47,12 +47,11 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
   });
 }
 
-/** The allocator dates a filter from its latest run, which may be an interval before the DECLINE. */
 const filtersHold: Check = ({ ledger, report }) => {
   function check(offer: Offer): void {
     const { client, agent } = offer;
     const refusal = client.refusals.get(agent);
-    if (!refusal?.declined || refusal.untilMs - INTERVAL_MS <= ledger.nowMs || !fits(offer, refusal.declined)) return;
+    if (!refusal?.declined || refusal.untilMs <= ledger.nowMs || !fits(offer, refusal.declined)) return;
 
     if (!client.statesDemand)
       report('filter-ignored', client, `gets ${agent.name}, which it declined at ${refusal.atMs}`);

@@ -1,5 +1,5 @@
 /** Checks of exclusive and optimistic offers, and of the launches on them. */
-import { fits, nothing, sum, total } from './amount.js';
+import { fits, nothing, total } from './amount.js';
 import { EXCLUSIVE_MS, INTERVAL_MS, SAMPLE_MS } from './bounds.js';
 import type { Check } from './check.js';
 import {
@@ -12,6 +12,8 @@ import {
   isWithinQuota,
 } from './entitlements.js';
 import type { Accept, Agent, Client, Offer } from './ledger.js';
+
+const offeredTo = ({ offered }: Client) => offered;
 
 const launchesFit: Check = ({ ledger, report }) => ({
   step({ launched }) {
@@ -65,7 +67,7 @@ const offersFit: Check = ({ ledger, report }) => {
   };
 };
 
-const acceptsAreAnswered: Check = ({ ledger, report }) => {
+const acceptsAreAnswered: Check = ({ ledger, report, exempt }) => {
   function checkWait({ client, agent, atMs, isExclusive }: Accept): void {
     const waitMs = ledger.nowMs - atMs;
     if (waitMs <= (isExclusive ? 0 : EXCLUSIVE_MS)) return;
@@ -73,24 +75,35 @@ const acceptsAreAnswered: Check = ({ ledger, report }) => {
     report(isExclusive ? 'exclusive-lost' : 'late-answer', client, `has waited for ${agent.name} since ${atMs}`);
   }
 
-  /** After the longest wait, offers that may still be exclusive go first. */
-  function hasRoom(accept: Accept): boolean {
-    const { client, agent, atMs } = accept;
-    const isOverdue = ledger.nowMs - atMs >= EXCLUSIVE_MS;
-    const offeredCpus = isOverdue ? sum(ledger.clients.map(({ offered }) => offered.cpus)) : 0;
-    const needed = total([accept, ...(isOverdue ? agent.offers : [])]);
-    return fits(needed, agent.unused) && accept.cpus + offeredCpus <= cpusWithinQuota(ledger, client);
+  /** Whether the task fits beside the offers of these clients. Its own offers count as free. */
+  function fitsBeside(accept: Accept, clients: readonly Client[]): boolean {
+    const { client, agent } = accept;
+    const others = clients.filter((other) => other !== client);
+    const onAgent = total([accept, ...others.map((other) => other.offeredOn(agent))]);
+    const underQuota = total([accept, ...others.map(offeredTo)]);
+    return fits(onAgent, agent.unused) && isWithinQuota(ledger, client, underQuota);
+  }
+
+  function checkLoss(accept: Accept): void {
+    const { client, agent, atMs, isExclusive } = accept;
+    const text = `loses a task on ${agent.name}, accepted at ${atMs}`;
+    if (isExclusive) return report('exclusive-lost', client, text);
+
+    // After the longest wait, offers that may still be exclusive go first.
+    if (!fitsBeside(accept, ledger.nowMs - atMs >= EXCLUSIVE_MS ? ledger.clients : [])) return;
+
+    const holders = ledger.clients.filter((other) => other !== client && other.isHolder);
+    const gathered = total([accept, ...holders.map((other) => other.offeredOn(agent))]);
+    if (!fits(gathered, agent.unused)) exempt('taken-by-gathering', client);
+    else if (ledger.isDemanded) exempt('kept-for-demand', client);
+    else report('needless-loss', client, text);
   }
 
   return {
     step({ answered }) {
       for (const { accept, isLost } of answered) {
         checkWait(accept);
-        if (!isLost || !accept.isValid) continue;
-
-        const text = `loses a task on ${accept.agent.name}, accepted at ${accept.atMs}`;
-        if (accept.isExclusive) report('exclusive-lost', accept.client, text);
-        else if (hasRoom(accept)) report('needless-loss', accept.client, text);
+        if (isLost && accept.isValid) checkLoss(accept);
       }
     },
     sample: () => ledger.accepted.forEach(checkWait),
@@ -98,9 +111,18 @@ const acceptsAreAnswered: Check = ({ ledger, report }) => {
 };
 
 const rescindsHaveCauses: Check = ({ ledger, report, exempt }) => ({
-  step({ rescinded }) {
+  step({ rescinded, answered }) {
     for (const offer of rescinded) {
       const { client, agent, madeMs } = offer;
+      const lost = rescinded.filter((other) => other.client === client);
+
+      // A framework's launch on older offers may take the resources or the quota of its own newer one.
+      const own = answered.filter(({ accept, isLost }) => accept.client === client && !accept.isExclusive && !isLost);
+      const onAgent = total([...agent.offers, ...lost.filter((other) => other.agent === agent)]);
+      if (own.some(({ accept }) => accept.agent === agent) && !fits(onAgent, agent.unused)) continue;
+      if (own.length > 0 && !isWithinQuota(ledger, client, total([...ledger.clients.map(offeredTo), ...lost])))
+        continue;
+
       const text = `loses its offer of ${agent.name} from ${madeMs}`;
       if (ledger.isExclusive(offer)) {
         report('exclusive-lost', client, text);
@@ -108,7 +130,6 @@ const rescindsHaveCauses: Check = ({ ledger, report, exempt }) => ({
       }
 
       // A framework must be able to use all of its offers together: on the agent, and within its quota.
-      const lost = rescinded.filter((other) => other.client === client);
       const held = total([client.offeredOn(agent), ...lost.filter((other) => other.agent === agent)]);
       if (!fits(held, agent.unused) || !isWithinQuota(ledger, client, total([client.offered, ...lost]))) continue;
 

@@ -20,7 +20,7 @@ import { agentAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import { noteFreed } from '../flow/responses.js';
 import { removeExecutor } from '../tasks/executors.js';
-import { removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { info, toFramework, warn } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
@@ -29,7 +29,6 @@ import { TaskList } from '../tasks/task-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { allocationsOf } from '../usage.js';
 import { claimantsOf } from './claimants.js';
-import { openOffersOf } from '../offers/offer-table.js';
 
 export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_AGENT'>;
 
@@ -272,7 +271,7 @@ function stopForDisk(state: MasterState, agent: Agent, effects: MasterEffect[]):
 
 /** Rescinds all offers and inverse offers of an agent. */
 export function rescindAgentOffers(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
-  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
+  invalidateOffers(state, agent, effects);
   for (const inverseOffer of [...agent.inverseOffers]) {
     withdrawInverseOffer(state, inverseOffer);
     removeInverseOffer(state, inverseOffer, true, effects);

@@ -10,7 +10,7 @@ import { agentRemoved } from '../changes.js';
 import type { RemovalReason, Continuation } from '../continuation.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
-import { removeInverseOffer, rescindOffer } from '../offers/offers.js';
+import { invalidateOffers, removeInverseOffer } from '../offers/offers.js';
 import { removeAgentOperations, loseOperations } from '../operations/feedback.js';
 import { stopPings } from './pings.js';
 import { scheduleRegistryGc } from './registry-gc.js';
@@ -22,7 +22,6 @@ import { storeInRegistry } from '../registry-writes.js';
 import { addSums } from '../resource-sums.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { forgetAgent, lastInfoOf, volumesOn } from './record.js';
-import { openOffersOf } from '../offers/offer-table.js';
 
 /**
  * Starts marking an agent unreachable. The change takes effect once the registry has stored it. Returns false if the
@@ -176,7 +175,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
     for (const executor of [...executors.values()]) removeExecutor(state, executor);
   }
   removeAgentOperations(agent);
-  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
+  invalidateOffers(state, agent, effects);
   for (const inverseOffer of [...agent.inverseOffers]) removeInverseOffer(state, inverseOffer, true, effects);
   state.agents.delete(agent.id);
   state.reports.requested.delete(agent.id);

@@ -9,12 +9,20 @@ import type { MasterState } from '../state.js';
 import { hasJustRevived, type Recipient, wantsMore } from './records.js';
 
 /**
- * Delays the client's next offers after it has declined one agent with an offer filter. With 100 agents and a filter of
- * 5 s, each decline adds 50 ms, so going through all agents takes as long as the filter lasts.
+ * Delays the client's next offers after it has declined one agent, or the rest of a used offer, with an offer filter.
+ * Going through all agents then takes as long as the first one is away. That is until the tick after its filter ends,
+ * since the end of a filter starts no cycle.
  */
-export function chargeRation({ agents, nowMs }: MasterState, recipient: Recipient, filterEndMs: number): void {
-  const costMs = (filterEndMs - nowMs) / agents.size;
-  recipient.rationMs = costMs > 0 ? Math.min(filterEndMs, Math.max(recipient.rationMs ?? 0, nowMs) + costMs) : null;
+export function chargeRation(state: MasterState, recipient: Recipient, filterEndMs: number): void {
+  const { agents, allocator, flow, nowMs } = state;
+  if (filterEndMs <= nowMs) {
+    recipient.rationMs = null;
+    return;
+  }
+
+  const { intervalMs } = allocator.steering;
+  const backMs = flow.tickMs + Math.ceil((filterEndMs - flow.tickMs) / intervalMs) * intervalMs;
+  recipient.rationMs = Math.min(backMs, Math.max(recipient.rationMs ?? 0, nowMs) + (backMs - nowMs) / agents.size);
 }
 
 /**

@@ -9,6 +9,7 @@ import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
 import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
+import { filterEndMs } from '../offers/filters.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { RESPONSE_MS, transition } from './client-state.js';
@@ -82,12 +83,13 @@ export function noteUnused(state: MasterState, offer: Offer): void {
 }
 
 /**
- * Updates pacing after a framework has used an offer. The unused part of the offer (`rest`) is passed on to other
- * clients, unless `refuseSeconds` is 0, which means that the framework wants to be offered that part again.
+ * Updates pacing after a framework has used an offer. The unused part of the offer (`rest`) counts as
+ * declined, unless `refuseSeconds` is 0, which means that the framework wants to be offered that part again.
  */
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
   const { flow, agents, nowMs } = state;
   const { framework, role, agentId } = offer;
+  const isRestDeclined = filters.refuseSeconds !== 0 && !rest.isEmpty;
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
     // Reward the client for using an offer: clear any negative balance in its token bucket, and add enough tokens for
@@ -99,12 +101,13 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
     const { history, isLate } = recipient;
     if (isLate || history.collected !== null) history.collected = (history.collected ?? 0) + 1;
 
+    if (isRestDeclined) chargeRation(state, recipient, filterEndMs(state, filters));
     recipient.usedMs = nowMs;
     recipient.wantedMs = nowMs;
     transition(state, recipient, 'used');
   }
 
-  if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, offer, [agentId]);
+  if (isRestDeclined) passOn(state, offer, [agentId]);
 }
 
 /** Updates pacing after a framework has declined offers. Call it once their resources are back in the allocator. */
@@ -113,7 +116,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
   const { flow, nowMs } = state;
   const { offerHistory, recipients } = offers[0]!.framework;
-  const untilMs = state.allocator.steering.filterDeadlineMs(filters);
+  const untilMs = filterEndMs(state, filters);
   offerHistory.declinedMs = nowMs;
   offerHistory.declinesPromptly = nowMs < offers[0]!.madeMs + RESPONSE_MS;
   offerHistory.refuseMs = refuseMs(filters);

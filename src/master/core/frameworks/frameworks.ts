@@ -20,7 +20,7 @@ import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
 import { updateRecipients } from '../flow/recipients.js';
 import { newOfferHistory } from '../flow/records.js';
-import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { discardOffer, invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
 import { info, toAgent, toFramework } from '../send.js';
@@ -144,7 +144,7 @@ export function updateFramework(
 ): void {
   state.allocator.updateFramework(framework.id, allocatorUpdate(frameworkInfo, options));
   const roles = new Set(frameworkRoles(frameworkInfo));
-  for (const offer of openOffersOf(framework)) if (!roles.has(offer.role)) rescindOffer(state, offer, effects);
+  invalidateOffers(state, framework, effects, ({ role }) => !roles.has(role));
   framework.info = withFields(frameworkInfo, { id: framework.id });
   framework.roles = roles;
   for (const role of framework.demandRoles) if (!roles.has(role)) framework.demandRoles.delete(role);
@@ -220,10 +220,9 @@ export function withdrawOffers(
   rescind: boolean,
   effects: MasterEffect[],
 ): void {
-  for (const offer of openOffersOf(framework)) {
-    if (rescind) rescindOffer(state, offer, effects);
-    else discardOffer(state, offer);
-  }
+  if (!rescind) for (const offer of openOffersOf(framework)) discardOffer(state, offer);
+  invalidateOffers(state, framework, effects);
+
   for (const inverseOffer of [...framework.inverseOffers]) {
     withdrawInverseOffer(state, inverseOffer);
     removeInverseOffer(state, inverseOffer, rescind, effects);

@@ -37,6 +37,8 @@ export function callRefused(
     dropOperation(state, framework, operation, message, effects);
   }
   const { offerIds = [] } = event;
+  const { rescinded } = state.optimistic;
+  for (const id of offerIds ?? rescinded.of(framework).map((offer) => offer.id)) rescinded.forget(framework, id);
   for (const offer of openOffersOf(framework)) {
     if (findOffer(state, offer.id) === undefined || (offerIds !== null && !offerIds.includes(offer.id))) continue;
     toFramework(framework, { type: 'RESCIND', offerId: offer.id }, effects);

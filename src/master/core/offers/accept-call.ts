@@ -6,7 +6,7 @@ import type { Framework, MasterState } from '../state.js';
 import { upgradeOperation, validateOffers } from '../validation/index.js';
 import { mergeOffers, performAccept, refuseAll } from './accept.js';
 import { acceptGang, gangOf } from './gang.js';
-import { findOffer } from './offer-table.js';
+import { findAcceptable } from './offer-table.js';
 
 export function acceptOffers(
   state: MasterState,
@@ -24,10 +24,10 @@ export function acceptOffers(
     else state.counters.plain.messages_decline_offers++;
   }
 
-  const refusal = validateOffers(call.offerIds, framework.id, (id) => findOffer(state, id));
+  const refusal = validateOffers(call.offerIds, framework.id, (id) => findAcceptable(state, id));
   if (refusal !== null) return refuseAll(state, framework, call, refusal, effects);
 
-  const offers = call.offerIds.map((id) => findOffer(state, id)!);
-  if (offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers);
+  const offers = call.offerIds.map((id) => findAcceptable(state, id)!);
+  if (offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers, effects);
   else performAccept(state, mergeOffers(state, framework, offers), offers[0]!, call, effects);
 }

@@ -11,6 +11,7 @@ import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
+import { lastingFromNow } from './filters.js';
 import { takeNamedVolumes } from './named-volumes.js';
 import { findOffer, resourcesIn } from './offer-table.js';
 import { discardOffer, removeOffer } from './offers.js';
@@ -59,11 +60,23 @@ export function refuseAll(
   for (const id of call.offerIds) {
     const offer = findOffer(state, id);
     if (offer?.framework === framework) discardOffer(state, offer);
+    state.optimistic.rescinded.forget(framework, id);
   }
   warn(effects, 'ACCEPT used invalid offers', { framework: framework.id, reason: refusal });
+  refuseOperations(state, framework, call.operations ?? [], refusal, effects);
+}
+
+/** Drops operations, and reports their tasks as lost, because their offers are invalid or their resources are taken. */
+export function refuseOperations(
+  state: MasterState,
+  framework: Framework,
+  operations: readonly OperationMessage[],
+  refusal: string,
+  effects: MasterEffect[],
+): void {
   const taskState = lossState(framework, 'TASK_DROPPED');
   const message = `Task launched with invalid offers: ${refusal}`;
-  for (const operation of call.operations ?? []) {
+  for (const operation of operations) {
     if (operation.type !== 'LAUNCH' && operation.type !== 'LAUNCH_GROUP') {
       dropOperation(state, framework, operation, `Operation attempted with invalid offers: ${refusal}`, effects);
       continue;
@@ -155,9 +168,10 @@ function limitGroup(acceptance: Acceptance, operation: OperationMessage): Operat
  * Those count as declined, with the call's offer filter. Reservations, volumes and other results of this call's
  * operations get no filter, so that they can be offered at once.
  */
-export function recoverRemaining(state: MasterState, acceptance: Acceptance, filters: Filters): void {
+export function recoverRemaining(state: MasterState, acceptance: Acceptance, asked: Filters): void {
   const { framework, agent, role, offered, remaining, resized, conversions } = acceptance;
   const { allocator } = state;
+  const filters = lastingFromNow(state, asked);
   let declined = remaining;
   if (conversions.length > 0) {
     allocator.updateAllocation(framework.id, agent.id, role, offered, conversions);

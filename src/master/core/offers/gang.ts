@@ -10,7 +10,8 @@ import type { MasterEffect } from '../events.js';
 import { rescindOffer } from './offers.js';
 import { withLimits } from './time-limits.js';
 import type { Framework, Gang, MasterState, Offer } from '../state.js';
-import { launch, launchRefusalOf } from '../tasks/launch.js';
+import { launchRefusalOf } from '../tasks/dry-run.js';
+import { launch } from '../tasks/launch.js';
 import { refuseTask } from '../tasks/master-statuses.js';
 import type { Refusal } from '../validation/index.js';
 
@@ -42,7 +43,9 @@ export function acceptGang(
     acceptance: mergeOffers(state, framework, [offer]),
     tasks: tasks.filter(({ agentId }) => agentId === offer.agentId),
   }));
-  const [invalid] = parts.flatMap((part) => launchRefusalOf(state, part.acceptance, part.tasks) ?? []);
+  const [invalid] = parts.flatMap((part) => {
+    return launchRefusalOf(state, part.acceptance, part.acceptance.offered, part.tasks) ?? [];
+  });
   for (const part of parts) {
     if (invalid === undefined) launch(state, part.acceptance, withLimits(part.acceptance, part.tasks), effects);
     recoverRemaining(state, part.acceptance, call.filters ?? {});

@@ -14,6 +14,11 @@ export function findOffer({ offers, optimistic }: MasterState, id: OfferId): Off
   return offers.get(id) ?? optimistic.offers.get(id);
 }
 
+/** An offer that an ACCEPT may name: an open one, or one that the optimistic flow has recently rescinded. */
+export function findAcceptable(state: MasterState, id: OfferId): Offer | undefined {
+  return findOffer(state, id) ?? state.optimistic.rescinded.get(id, state.nowMs);
+}
+
 /** All open offers of an agent or framework, optimistic and exclusive, in a new array. */
 export function openOffersOf({ offers, optimisticOffers }: Agent | Framework): Offer[] {
   return [...optimisticOffers, ...offers];

@@ -21,7 +21,8 @@ import { fragmentsIn, trimGrant } from '../optimistic/overlaps.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
-import { addExclusive, deleteExclusive, deleteOptimistic, findOffer } from './offer-table.js';
+import { inverseFiltersFromNow, lastingFromNow } from './filters.js';
+import { addExclusive, deleteExclusive, deleteOptimistic, findOffer, openOffersOf } from './offer-table.js';
 import { watchSilence } from './silence.js';
 
 export function newOfferId(state: MasterState): OfferId {
@@ -72,7 +73,8 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   if (unsent.length > 0) state.allocator.recoverRows(rows, unsent);
 
   for (const [parties, row] of ofHolders) {
-    for (const fragment of fragmentsIn(state, parties, rows.resources(row))) rescindOffer(state, fragment, effects);
+    for (const fragment of fragmentsIn(state, parties, rows.resources(row)))
+      rescindOptimistically(state, fragment, effects);
 
     const resources = trimGrant(state, parties, rows.resources(row));
     if (resources.isEmpty) unsent.push(row);
@@ -252,6 +254,30 @@ export function rescindOffer(state: MasterState, offer: Offer, effects: MasterEf
   }
 }
 
+/**
+ * Rescinds an offer for a reason of the optimistic flow: its resources or its quota are taken, or a larger offer replaces
+ * it. An ACCEPT may still name it for a while, and is then handled as one of an optimistic offer.
+ */
+export function rescindOptimistically(state: MasterState, offer: Offer, effects: MasterEffect[]): void {
+  rescindOffer(state, offer, effects);
+  state.optimistic.rescinded.add({ ...offer, rows: null, isOptimistic: true }, state.nowMs);
+}
+
+/**
+ * Makes the offers of an agent or framework invalid for good, or those that `isAffected` selects. That includes the
+ * offers that the optimistic flow has rescinded before.
+ */
+export function invalidateOffers(
+  state: MasterState,
+  owner: Agent | Framework,
+  effects: MasterEffect[],
+  isAffected: (offer: Offer) => boolean = () => true,
+): void {
+  const { rescinded } = state.optimistic;
+  for (const offer of openOffersOf(owner)) if (isAffected(offer)) rescindOffer(state, offer, effects);
+  for (const offer of rescinded.of(owner)) if (isAffected(offer)) rescinded.forget(offer.framework, offer.id);
+}
+
 /** Rescinds the other offers of a gang after one of its offers was declined. */
 export function rescindGang(state: MasterState, { gang }: Offer, effects: MasterEffect[]): void {
   const [other] = gang?.offers ?? [];
@@ -274,6 +300,7 @@ export function decline(
   for (const id of call.offerIds) {
     const offer = findOffer(state, id);
     if (offer === undefined || offer.framework !== framework) {
+      state.optimistic.rescinded.forget(framework, id);
       warn(effects, 'ignoring decline of offer that is no longer valid', { offer: id, framework: framework.id });
       continue;
     }
@@ -292,7 +319,9 @@ export function decline(
  * Returns the resources of offers to the allocator. Consecutive exclusive offers that stem from the same allocation run
  * go back in a single call.
  */
-function recover({ allocator }: MasterState, offers: readonly Offer[], filters: Filters | null): void {
+function recover(state: MasterState, offers: readonly Offer[], asked: Filters | null): void {
+  const { allocator } = state;
+  const filters = asked && lastingFromNow(state, asked);
   let numbers: number[] = [];
   offers.forEach((offer, at) => {
     if (offer.isOptimistic) return allocator.optimistic.refuse(offer, filters);
@@ -407,7 +436,13 @@ export function respondToInverseOffers(
     if (inverseOffer === undefined || inverseOffer.framework !== framework) continue;
     const { agent, notice } = inverseOffer;
     if (notice !== undefined) notice.isAccepted = answer === 'ACCEPT';
-    else state.allocator.updateInverseOffer(agent.id, framework.id, answer, call.filters ?? {});
+    else
+      state.allocator.updateInverseOffer(
+        agent.id,
+        framework.id,
+        answer,
+        inverseFiltersFromNow(state, call.filters ?? {}),
+      );
     removeInverseOffer(state, inverseOffer, false, effects);
   }
 }

@@ -14,14 +14,13 @@ import { changeTotal } from '../agents/agents.js';
 import { operationRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
 import { nameOf } from '../views/describe.js';
-import { rescindOffer } from '../offers/offers.js';
+import { invalidateOffers } from '../offers/offers.js';
 import { requestFeedback } from './feedback.js';
 import { auditFrameworkDenial, toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { usedByFramework } from '../usage.js';
 import { validateOperation } from '../validation/index.js';
 import { noteIdentity } from '../agents/record.js';
-import { openOffersOf } from '../offers/offer-table.js';
 
 export function dropOperation(
   state: MasterState,
@@ -131,11 +130,9 @@ export function rescindVolumes(
   effects: MasterEffect[],
 ): void {
   const volumes = resourcesFromMessages(destroy?.volumes);
-  for (const offer of openOffersOf(agent)) {
-    if (volumes.lots.some((lot) => offer.resources.lots.some((own) => own.descriptor.key === lot.descriptor.key))) {
-      rescindOffer(state, offer, effects);
-    }
-  }
+  invalidateOffers(state, agent, effects, ({ resources }) => {
+    return volumes.lots.some((lot) => resources.lots.some((own) => own.descriptor.key === lot.descriptor.key));
+  });
 }
 
 /** Whether agents must checkpoint the resource: dynamic reservations and persistent volumes. */

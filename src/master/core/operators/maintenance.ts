@@ -14,11 +14,10 @@ import {
 import type { MachineId, MaintenanceSchedule } from '../../../protocol/messages/operator-shapes.js';
 import { removeAgent } from '../agents/loss.js';
 import type { MasterEffect } from '../events.js';
-import { removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { type CallOf, DONE, type OperatorHandler, refused } from './handler.js';
 import { toAgent } from '../send.js';
 import type { Agent, MasterState } from '../state.js';
-import { openOffersOf } from '../offers/offer-table.js';
 
 type Calls = 'UPDATE_UNAVAILABILITY' | 'UPDATE_MAINTENANCE_SCHEDULE' | 'START_MAINTENANCE' | 'STOP_MAINTENANCE';
 
@@ -88,7 +87,7 @@ function updateUnavailability(
     withdrawInverseOffer(state, inverseOffer);
     removeInverseOffer(state, inverseOffer, true, effects);
   }
-  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
+  invalidateOffers(state, agent, effects);
   state.allocator.updateUnavailability(agent.id, unavailability);
   agent.unavailability = unavailability;
 }

@@ -1,25 +1,23 @@
 /**
- * Handles an ACCEPT of optimistic offers. The resources that it needs may also be in another framework's exclusive
- * offer, which takes precedence. In that case the ACCEPT waits until the exclusive offer is answered or becomes
- * optimistic. The ACCEPT fails if the other framework takes the resources, or after waiting for `EXCLUSIVE_MS`.
+ * Handles an ACCEPT of optimistic or rescinded offers. Its tasks start as far as they fit (fit.ts). The resources that
+ * they need may also be in another framework's exclusive offer, which takes precedence. In that case the ACCEPT waits
+ * until the exclusive offer is answered or becomes optimistic, for `EXCLUSIVE_MS` at most.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
-import { MeteError } from '../../../base/errors.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
-import type { OperationMessage } from '../../../protocol/messages/offer.js';
-import { resourcesFromMessages } from '../../../resources/message-form.js';
-import { applyOperation } from '../../../resources/operations.js';
 import type { Resources } from '../../../resources/resources.js';
+import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import type { MasterEffect } from '../events.js';
-import { newAcceptance, performAccept, refuseAll, tasksOf } from '../offers/accept.js';
-import { resourcesIn } from '../offers/offer-table.js';
-import { discardOffer } from '../offers/offers.js';
-import { readOperation } from '../operations/resource-operations.js';
+import { newAcceptance, performAccept, refuseAll, refuseOperations, tasksOf } from '../offers/accept.js';
+import { lastingFromNow } from '../offers/filters.js';
+import { findOffer, resourcesIn } from '../offers/offer-table.js';
+import { discardOffer, rescindOptimistically } from '../offers/offers.js';
+import { reoffer, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
-import { executorOf } from '../tasks/executors.js';
 import { armOptimistic } from './exclusivity.js';
-import { availableOn, beyondQuota, obtainable } from './overlaps.js';
+import { explainMisfits, type Fit, fitOperations, type Free } from './fit.js';
+import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
 import { EXCLUSIVE_MS, type WaitingAccept } from './records.js';
 
 export type CallHandler = (
@@ -30,59 +28,35 @@ export type CallHandler = (
 ) => void;
 
 /**
- * Queues an ACCEPT of optimistic offers. The master tries to perform it after handling the current input.
+ * Performs an ACCEPT of optimistic or rescinded offers, or lets it wait. It is tried before the calls that already
+ * wait, which could otherwise take the resources of its exclusive offers.
  * REQUIRES: the offers have passed `validateOffers`.
  */
-export function acceptOptimistic(state: MasterState, call: MessageOf<'ACCEPT'>, offers: readonly Offer[]): void {
+export function acceptOptimistic(
+  state: MasterState,
+  call: MessageOf<'ACCEPT'>,
+  offers: readonly Offer[],
+  effects: MasterEffect[],
+): void {
   const { optimistic, nowMs } = state;
   const offer = { ...offers.find(({ isOptimistic }) => isOptimistic)!, resources: resourcesIn(offers) };
   const { framework, agent } = offer;
-  for (const one of offers) discardOffer(state, one);
-  framework.counters.offersAccepted += offers.length;
-
-  const needed = neededBy(offer, call.operations ?? []);
-  const accept: WaitingAccept<Offer> = { call, offer, needed, untilMs: nowMs + EXCLUSIVE_MS, laterCalls: [] };
-  optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
+  const open = offers.filter(({ id }) => findOffer(state, id) !== undefined);
+  for (const one of open) discardOffer(state, one);
+  for (const { id } of offers) optimistic.rescinded.forget(framework, id);
+  framework.counters.offersAccepted += open.length;
   optimistic.changedAgents.add(agent);
+
+  const accept: WaitingAccept<Offer> = { call, offer, untilMs: nowMs + EXCLUSIVE_MS, laterCalls: [] };
+  if (tryAccept(state, accept, effects)) return;
+
+  optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
   framework.offerState.accepts.add(accept);
   for (const { taskId } of tasksIn(call)) framework.offerState.acceptOfTask.set(taskId, accept);
 }
 
 function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof tasksOf> {
   return operations.flatMap(tasksOf);
-}
-
-/**
- * The part of the offered resources that the operations use, never including shared volumes. A malformed operation is
- * assumed to use the whole offer; it is rejected later, when the ACCEPT is performed.
- */
-function neededBy({ framework, agent, resources }: Offer, operations: readonly OperationMessage[]): Resources {
-  const started = new Set<string>();
-  let pool = resources;
-  let untouched = resources;
-
-  try {
-    for (const operation of operations) {
-      const conversion = readOperation(operation);
-      if (conversion !== null) pool = applyOperation(pool, conversion);
-
-      for (const task of tasksOf(operation)) {
-        pool = pool.minus(resourcesFromMessages(task.resources));
-
-        const executor = operation.launchGroup?.executor ?? task.executor;
-        if (executor === undefined || started.has(executor.executorId)) continue;
-
-        started.add(executor.executorId);
-        const isRunning = executorOf(agent, framework.id, executor.executorId) !== undefined;
-        if (!isRunning) pool = pool.minus(resourcesFromMessages(executor.resources));
-      }
-      untouched = intersection(untouched, pool);
-    }
-  } catch (error) {
-    if (!(error instanceof MeteError)) throw error;
-    return resources.nonShared();
-  }
-  return resources.minus(untouched).nonShared();
 }
 
 /**
@@ -109,37 +83,113 @@ export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandl
   }
 }
 
-/** Performs or rejects a waiting ACCEPT. Returns false if the call must keep waiting. */
+/** Performs or rejects an ACCEPT. Returns false if the call must wait. */
 function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: MasterEffect[]): boolean {
-  const { allocator, agents, frameworks, nowMs } = state;
-  const { call, offer, needed, untilMs } = accept;
+  const { agents, frameworks, optimistic, nowMs } = state;
+  const { call, offer, untilMs } = accept;
   const { framework, agent, role } = offer;
   if (frameworks.get(framework.id) !== framework) return true;
 
-  if (agents.get(agent.id) === agent && agent.active && framework.roles.has(role)) {
-    const available = intersection(offer.resources, availableOn(state, agent));
-    const isInQuota = allocator.optimistic.beyondQuota(role, governed(needed), state.quotas.keys(), []).size === 0;
-    if (isInQuota && available.contains(needed)) {
-      allocator.preemption.hold(offer, agent.id, available);
-      performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
+  if (agents.get(agent.id) !== agent || !agent.active || !framework.roles.has(role)) {
+    refuseAll(state, framework, call, `Offer ${offer.id} is no longer valid`, effects);
+    return true;
+  }
 
-      // Set the offer filter for the whole unused part of the offer, which counts as declined. `performAccept` saw only
-      // `available`, so its filter misses the resources that have meanwhile gone to others.
-      const rest = { ...offer, resources: offer.resources.minus(needed) };
-      if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
-      return true;
-    }
-
-    const mayFit = obtainable(state, agent, null).contains(needed);
-    if (nowMs < untilMs && mayFit && beyondQuota(state, null, role, governed(needed)).size === 0) {
-      if (!isInQuota) state.optimistic.awaitingQuota.add(agent);
+  const { operations = [] } = call;
+  const fit = fitOperations(state, offer, operations, freeNow(state, offer));
+  if (fit.misfits.length > 0 && nowMs < untilMs) {
+    const { misfits } = fitOperations(state, offer, operations, freeAtBest(state, offer));
+    const hopeless = new Set(misfits.map(({ position }) => position));
+    const hopeful = fit.misfits.filter(({ position }) => !hopeless.has(position));
+    if (hopeful.length > 0) {
+      if (hopeful.some(({ excess }) => excess.size > 0)) optimistic.awaitingQuota.add(agent);
       armOptimistic(state, untilMs, effects);
       return false;
     }
   }
 
-  refuseAll(state, framework, call, `Offer ${offer.id} is no longer valid`, effects);
+  const isAllLost = fit.misfits.length > 0 && fit.operations.every((one) => one.launch?.taskInfos.length === 0);
+  if (!isAllLost) performFit(state, accept, fit, effects);
+  if (fit.misfits.length > 0) refuseMisfits(state, offer, fit, effects);
   return true;
+}
+
+/** The framework's other exclusive offers of the agent. Those for stated demand are meant for other tasks. */
+function ownOnAgent({ framework, agent }: Offer): Offer[] {
+  return [...agent.offers].filter((other) => other.framework === framework && !other.isForDemand);
+}
+
+/** The same on any agent, as far as they count against the same quota. */
+function ownUnderQuota({ quotas }: MasterState, { framework, role }: Offer): Offer[] {
+  if (quotas.size === 0) return [];
+  return [...framework.offers].filter((other) => !other.isForDemand && topLevelRole(other.role) === topLevelRole(role));
+}
+
+/** What no task uses and no other framework has in an exclusive offer. */
+function freeNow(state: MasterState, offer: Offer): Free {
+  return {
+    onAgent: availableOn(state, offer.agent, resourcesIn(ownOnAgent(offer))),
+    returned: ownUnderQuota(state, offer).map((own) => ({ ...own, amounts: governed(own.resources) })),
+  };
+}
+
+/** What is free if the other frameworks decline their offers. */
+function freeAtBest(state: MasterState, offer: Offer): Free {
+  return {
+    onAgent: obtainable(state, offer.agent, offer.framework, resourcesIn(ownOnAgent(offer))),
+    returned: offeredUnderQuota(state, null),
+  };
+}
+
+/** Rescinds the framework's own exclusive offers, the newest first, until `needed` is free and within quota. */
+function reclaimOwn(state: MasterState, offer: Offer, needed: Resources, effects: MasterEffect[]): void {
+  const rescind = (own: Offer): void => {
+    rescindOptimistically(state, own, effects);
+    reoffer(state, own.agentId);
+  };
+
+  for (const own of ownOnAgent(offer).reverse()) {
+    const missing = needed.minus(availableOn(state, offer.agent));
+    if (!intersection(missing, own.resources).isEmpty) rescind(own);
+  }
+
+  for (const own of ownUnderQuota(state, offer).reverse()) {
+    const excess = excessOverQuota(state, offer.role, governed(needed), []);
+    if (excess.size === 0) return;
+    if ([...governed(own.resources).keys()].some((name) => excess.has(name))) rescind(own);
+  }
+}
+
+function performFit(
+  state: MasterState,
+  { call, offer }: WaitingAccept<Offer>,
+  fit: Fit,
+  effects: MasterEffect[],
+): void {
+  const { allocator } = state;
+  const { agent } = offer;
+  const { operations, needed, misfits } = fit;
+  reclaimOwn(state, offer, needed, effects);
+
+  // The framework declines what its tasks leave of the offers. That excludes the resources of the misfits: it still
+  // wants those.
+  const unused = intersection(offer.resources, agent.total).minus(needed);
+  const declined = misfits.reduce((rest, { cost }) => rest.minus(cost.nonShared()), unused);
+  const rest = intersection(declined, availableOn(state, agent).minus(needed));
+  const available = needed.plus(rest);
+  allocator.preemption.hold(offer, agent.id, available);
+  performAccept(state, newAcceptance(state, [offer], available), offer, { ...call, operations }, effects);
+
+  // `performAccept` saw only `available`, so its filter misses the declined resources that have gone to others.
+  if (rest.contains(declined)) return;
+  allocator.optimistic.refuse({ ...offer, resources: declined }, lastingFromNow(state, call.filters ?? {}));
+}
+
+function refuseMisfits(state: MasterState, offer: Offer, { misfits }: Fit, effects: MasterEffect[]): void {
+  const { framework } = offer;
+  const causeOf = explainMisfits(offer);
+  warn(effects, 'ACCEPT lost a race for its offers', { framework: framework.id, reason: causeOf(misfits[0]!) });
+  for (const misfit of misfits) refuseOperations(state, framework, misfit.operations, causeOf(misfit), effects);
 }
 
 /**

@@ -4,6 +4,7 @@
  * new offers, and finds optimistic offers that no longer fit.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
+import type { OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
 import {
   addQuantities,
   NO_QUANTITIES,
@@ -21,9 +22,16 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
 type Grantee = Pick<Offer, 'framework' | 'agent' | 'role'>;
 
-/** An agent's free resources, excluding those that the scheduler or a preemption keeps for a waiting request. */
-export function availableOn({ allocator, preemption }: MasterState, agent: Agent): Resources {
-  let available = allocator.optimistic.available(agent.id);
+/**
+ * An agent's free resources, excluding those that the scheduler or a preemption keeps for a waiting request. The
+ * `returned` resources count as free.
+ */
+export function availableOn(
+  { allocator, preemption }: MasterState,
+  agent: Agent,
+  returned = Resources.EMPTY,
+): Resources {
+  let available = allocator.optimistic.available(agent.id).plus(returned);
   for (const { rooms } of preemption?.running ?? []) {
     for (const room of rooms) if (room.agent === agent) available = available.minus(room.resources.minus(room.held));
   }
@@ -32,14 +40,14 @@ export function availableOn({ allocator, preemption }: MasterState, agent: Agent
 
 /**
  * What `framework` could get on an agent: the free resources, plus those in exclusive offers that may soon be declined.
- * These are the offers to other frameworks (to any, if `framework` is null), and all offers for stated demand. Offers
- * that a client is gathering for a large task are left out.
+ * These are the offers to other frameworks, and all offers for stated demand. Offers that a client is gathering for a
+ * large task are left out.
  */
-export function obtainable(state: MasterState, agent: Agent, framework: Framework | null): Resources {
+export function obtainable(state: MasterState, agent: Agent, framework: Framework, returned?: Resources): Resources {
   const others = [...agent.offers].filter((offer) => {
     return (offer.framework !== framework || offer.isForDemand) && !state.optimistic.gathered.has(offer);
   });
-  return availableOn(state, agent).plus(resourcesIn(others));
+  return availableOn(state, agent, returned).plus(resourcesIn(others));
 }
 
 /**
@@ -57,27 +65,30 @@ export function takenOffers(state: MasterState, agent: Agent): Offer[] {
 
 /**
  * The part of `amounts` that quota forbids allocating to the role; empty if all is allowed. An allocation must stay
- * within the role's limit, and leave enough free for other roles' guarantees. Exclusive offers count as free, except
- * those to `framework`, if one is given.
+ * within the role's limit, and leave enough free for other roles' guarantees. The `returned` offers count as free.
  */
-export function beyondQuota(
-  state: MasterState,
-  framework: Framework | null,
+export function excessOverQuota(
+  { allocator, quotas }: MasterState,
   role: string,
   amounts: Quantities,
+  returned: readonly OpenOffers[],
 ): Quantities {
-  if (state.quotas.size === 0) return NO_QUANTITIES;
+  return quotas.size === 0 ? NO_QUANTITIES : allocator.optimistic.beyondQuota(role, amounts, quotas.keys(), returned);
+}
+
+/** The amounts in exclusive offers that count against quotas, except those offered to `framework`, if one is given. */
+export function offeredUnderQuota(state: MasterState, framework: Framework | null): OpenOffers[] {
+  if (state.quotas.size === 0) return [];
 
   const stating = [...state.flow.stating].map((id) => state.frameworks.get(id)!);
   const others = [...new Set([...state.offered, ...stating])].filter((other) => other !== framework);
-  const returned = others.flatMap(({ id, offerState }) => {
+  return others.flatMap(({ id, offerState }) => {
     return [...offerState.exclusive].map(([name, offered]) => ({
       frameworkId: id,
       role: name,
       amounts: subtractQuantities(offered, offerState.outsideQuota.get(name) ?? NO_QUANTITIES),
     }));
   });
-  return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), returned);
 }
 
 /**
@@ -91,7 +102,7 @@ function heldBeyondQuota(state: MasterState, framework: Framework, role: string,
   for (const [other, amounts] of framework.offerState.underQuota) {
     if (topLevelRole(other) === topLevelRole(role)) held = addQuantities(held, amounts);
   }
-  return beyondQuota(state, framework, role, subtractQuantities(held, except));
+  return excessOverQuota(state, role, subtractQuantities(held, except), offeredUnderQuota(state, framework));
 }
 
 /**

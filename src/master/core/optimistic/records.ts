@@ -2,9 +2,9 @@
 import { Heap } from '../../../base/heap.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
-import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
+import { type Owned, RescindedOffers } from './rescinded.js';
 
 /**
  * How long an unanswered offer stays exclusive before it becomes optimistic. A framework that lets this time pass is
@@ -48,8 +48,6 @@ export interface WaitingAccept<Offer> {
   readonly call: MessageOf<'ACCEPT'>;
   /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
   readonly offer: Offer;
-  /** The part of `offer.resources` that the call's operations use. */
-  readonly needed: Resources;
   readonly untilMs: number;
   /** Later calls of the framework that must be handled after this ACCEPT. */
   readonly laterCalls: SchedulerCall[];
@@ -79,9 +77,10 @@ export interface Gathering {
 }
 
 /** The state of optimistic offers. The type parameters stand for types of state.ts, to avoid an import cycle. */
-export interface OptimisticState<Agent, Framework, Offer> {
+export interface OptimisticState<Agent, Framework, Offer extends Owned> {
   readonly isOn: boolean;
   readonly offers: Map<OfferId, Offer>;
+  readonly rescinded: RescindedOffers<Offer>;
   /** The frameworks that have optimistic offers. */
   readonly holders: Set<Framework>;
   /**
@@ -136,10 +135,11 @@ export function newOfferState<Offer>(): OfferState<Offer> {
   };
 }
 
-export function newOptimisticState<A, F, O>(settings: MasterSettings): OptimisticState<A, F, O> {
+export function newOptimisticState<A, F, O extends Owned>(settings: MasterSettings): OptimisticState<A, F, O> {
   return {
     isOn: settings.adaptiveOffers && settings.optimisticOffers && settings.offerTimeoutMs === undefined,
     offers: new Map(),
+    rescinded: new RescindedOffers(),
     holders: new Set(),
     gathered: new Set(),
     gatherings: new WeakMap(),

@@ -5,7 +5,7 @@
 import type { MasterEffect } from '../events.js';
 import { noteUnused } from '../flow/responses.js';
 import { addOptimistic } from '../offers/offer-table.js';
-import { discardOffer, rescindOffer } from '../offers/offers.js';
+import { discardOffer, rescindOptimistically } from '../offers/offers.js';
 import { STALL_MS } from '../offers/silence.js';
 import { reoffer } from '../send.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -23,7 +23,7 @@ const REVIEW_MS = 1000;
 
 export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]): void {
   const { optimistic, nowMs } = state;
-  const { offers, gathered, checks, accepts } = optimistic;
+  const { offers, gathered, rescinded, checks, accepts } = optimistic;
   optimistic.isPostponed = !optimistic.isPostponed && nowMs >= optimistic.timerMs + STALL_MS;
   optimistic.timerMs = Infinity;
   if (optimistic.isPostponed) return armOptimistic(state, nowMs + STALL_MS, effects);
@@ -40,7 +40,7 @@ export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]
   }
 
   let nextMs = checks.first()?.atMs ?? Infinity;
-  if (offers.size + gathered.size > 0) nextMs = Math.min(nextMs, optimistic.nextReviewMs);
+  if (offers.size + gathered.size + rescinded.size > 0) nextMs = Math.min(nextMs, optimistic.nextReviewMs);
   for (const [agent, waiting] of accepts) {
     optimistic.changedAgents.add(agent);
     for (const { untilMs } of waiting) if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs);
@@ -53,6 +53,7 @@ function review(state: MasterState, expired: readonly Offer[]): void {
   const { holders, gathered, changedAgents } = optimistic;
   optimistic.reviewMs = nowMs;
   optimistic.nextReviewMs = nowMs + REVIEW_MS;
+  optimistic.rescinded.forgetExpired(nowMs);
 
   reviewShares(state, new Set([...holders, ...[...gathered, ...expired].map(({ framework }) => framework)]));
   for (const offer of gathered) if (!gather(state, offer)) makeOptimistic(state, offer);
@@ -80,7 +81,7 @@ export function settleOptimistic(state: MasterState, handle: CallHandler, effect
   if (optimistic.offers.size + optimistic.accepts.size + optimistic.changedAgents.size === 0) return;
 
   const rescind = (offer: Offer): void => {
-    rescindOffer(state, offer, effects);
+    rescindOptimistically(state, offer, effects);
     reoffer(state, offer.agentId);
   };
 

@@ -11,7 +11,7 @@ import { tasksOf } from '../offers/accept.js';
 import type { Framework, MasterState, Offer, Task } from '../state.js';
 import type { Cause, Inheritance, PreemptionState } from './model.js';
 import { preemptorLabel, formerPreemptors, inheritedMs } from './task-facts.js';
-import { findOffer } from '../offers/offer-table.js';
+import { findAcceptable } from '../offers/offer-table.js';
 
 /**
  * For each framework, the master remembers at most this many preempted tasks that have not been relaunched. Beyond
@@ -79,7 +79,7 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
 export function labelTasks(state: MasterState, framework: Framework, call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   const { preemption: own } = state;
   if (own === null || call.operations === undefined) return call;
-  const offers = call.offerIds.flatMap((id) => findOffer(state, id) ?? []);
+  const offers = call.offerIds.flatMap((id) => findAcceptable(state, id) ?? []);
   if (offers.length < call.offerIds.length || offers.some((offer) => offer.framework !== framework)) return call;
   const priorityOf = (offer: Offer): number => {
     const planned = offer.planned && state.allocator.preemption.plannedPriority(offer, offer.planned);

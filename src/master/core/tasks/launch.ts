@@ -8,7 +8,6 @@ import type { ContainerInfo } from '../../../protocol/messages/container.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
-import type { ExecutorId } from '../../../protocol/schema/schema.js';
 import { resourcesFromMessages, resourcesToMessages } from '../../../resources/message-form.js';
 import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from '../offers/acceptance.js';
@@ -63,26 +62,6 @@ export function launch(
     const reason = 'REASON_TASK_INVALID';
     refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects);
   }
-}
-
-/** Dry run of a launch: returns the error for the first task that would be rejected, or null if all would launch. */
-export function launchRefusalOf(state: MasterState, acceptance: Acceptance, tasks: readonly TaskInfo[]): string | null {
-  const { framework, agent } = acceptance;
-  const context = contextOf(acceptance);
-  const started = new Set<ExecutorId>();
-  let available = availableIn(acceptance);
-  for (const given of tasks) {
-    const task = completed(framework, agent, given);
-    const refusal = launchRefusal(state, framework, agent, given) ?? validateTask(task, context, available);
-    if (refusal !== null) return refusal;
-    available = available.minus(resourcesFromMessages(task.resources));
-    const { executor } = task;
-    if (executor === undefined || started.has(executor.executorId)) continue;
-    started.add(executor.executorId);
-    if (executorOf(agent, framework.id, executor.executorId) !== undefined) continue;
-    available = available.minus(resourcesFromMessages(executor.resources));
-  }
-  return null;
 }
 
 /**
@@ -160,9 +139,7 @@ export function launchGroup(
 ): void {
   const { framework, agent, role } = acceptance;
   if (operation.launchGroup === undefined) return;
-  const executorInfo = { ...operation.launchGroup.executor };
-  executorInfo.frameworkId ??= framework.id;
-  const tasks = completeTaskGroup(operation.launchGroup.taskGroup.tasks, executorInfo);
+  const { tasks, executor: executorInfo } = completedGroup(framework, operation.launchGroup);
   const forbidden = groupRefusal(state, framework, agent, tasks, executorInfo);
   const refusal = forbidden ?? validateTaskGroup(tasks, executorInfo, contextOf(acceptance), acceptance.remaining);
   if (refusal !== null) {
@@ -260,7 +237,11 @@ function dataBytesOn(agent: Agent): number {
   return bytes;
 }
 
-function contextOf({ framework, agent, role }: Acceptance): TaskGroupContext {
+export function contextOf({
+  framework,
+  agent,
+  role,
+}: Pick<Acceptance, 'framework' | 'agent' | 'role'>): TaskGroupContext {
   return {
     frameworkId: framework.id,
     allocationRole: role,
@@ -281,11 +262,21 @@ function contextOf({ framework, agent, role }: Acceptance): TaskGroupContext {
  * Fills in the fields of a task that frameworks may omit. If the same executor already exists on the agent, the task
  * reuses the master's stored ExecutorInfo.
  */
-function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInfo {
+export function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInfo {
   const { executor } = given;
   const known = executor === undefined ? undefined : executorOf(agent, framework.id, executor.executorId);
   const isKnown = known !== undefined && equalMessages(known.given, executor);
   return completeTask(isKnown ? { ...given, executor: known.info } : given, framework.id);
+}
+
+/** Fills in the fields of a task group that frameworks may omit. */
+export function completedGroup(
+  framework: Framework,
+  group: NonNullable<OperationMessage['launchGroup']>,
+): { tasks: TaskInfo[]; executor: ExecutorInfo } {
+  const executor = { ...group.executor };
+  executor.frameworkId ??= framework.id;
+  return { tasks: completeTaskGroup(group.taskGroup.tasks, executor), executor };
 }
 
 /**

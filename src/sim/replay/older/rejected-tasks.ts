@@ -2,13 +2,12 @@
 import type { MasterEffect } from '../../../master/core/events.js';
 import { tasksOf } from '../../../master/core/offers/accept.js';
 import type { Framework, MasterState } from '../../../master/core/state.js';
-import { launchRefusalOf } from '../../../master/core/tasks/launch.js';
+import { launchRefusalOf } from '../../../master/core/tasks/dry-run.js';
 import { lossState, refuseTask } from '../../../master/core/tasks/master-statuses.js';
 import { validateOperationForm } from '../../../master/core/validation/index.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
-import { Resources } from '../../../resources/resources.js';
 import { neededOn } from './needs.js';
 import { namedRole } from './stand-in-offers.js';
 
@@ -22,10 +21,7 @@ function faultOf(state: MasterState, framework: Framework, operation: OperationM
 
   const alone = [{ ...operation, launch: { taskInfos: [task] } }];
   const role = namedRole(state, framework, alone) ?? [...framework.roles][0] ?? '*';
-  const offered = neededOn(agent, framework, alone);
-  const pool = { offered, remaining: offered, shared: offered.sharedOnly(), resized: Resources.EMPTY };
-  const acceptance = { framework, agent, role, ...pool, conversions: [], planned: [], limitMs: Infinity, limited: [] };
-  return launchRefusalOf(state, acceptance, [task]);
+  return launchRefusalOf(state, { framework, agent, role }, neededOn(agent, framework, alone), [task]);
 }
 
 /** Returns what remains of the operation. */
