@@ -194,6 +194,8 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly deactivated: boolean;
   /** Its disk is nearly full, so it is not active. */
   readonly disk_pressure?: boolean;
+  /** It is connected, but has missed its latest ping. */
+  readonly silent?: boolean;
   /** Why jobs avoid it; absent if they do not. */
   readonly failing?: string;
   readonly drain_info?: { readonly state?: string };

@@ -160,9 +160,13 @@ export interface TaskClass extends Shape {
   excluded: ReadonlySet<string>;
   /** The ids of the agents that the tasks use only as a last resort. */
   avoided: ReadonlySet<string>;
+  /** The ids of the silent agents, if other agents could run the tasks. No task starts there, and no claim begins. */
+  silent: ReadonlySet<string>;
+  /** The ids of the agents with a nearly full disk that the tasks may use, since no other agent could run them. */
+  lastResorts: ReadonlySet<string>;
   /**
-   * Whether these are batch tasks with a reason to avoid some agents, such as task failures there. If so, `avoided` is
-   * recomputed whenever agents change, because batch tasks avoid an agent only while other agents could run them.
+   * Whether `avoided`, `silent` or `lastResorts` depend on what other agents could run. If so, they are recomputed
+   * whenever agents change.
    */
   mayAvoid: boolean;
   /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */

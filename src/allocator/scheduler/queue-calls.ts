@@ -10,6 +10,7 @@ import { triggerAll } from '../triggers.js';
 import { hasPromises, promisesOf, recoverPromises } from './claims/promises.js';
 import { checkSchedulerInvariants } from './invariants.js';
 import type { Gpu } from './model.js';
+import { type AgentCondition, canDoWithout, setCondition } from './requests/agent-conditions.js';
 import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './requests/changes.js';
 import { type LayoutFields, type Queue, type QueueFields, requestOfTask } from './requests/records.js';
 import type { PromisedStart } from './table.js';
@@ -87,6 +88,16 @@ export class QueueCalls {
       if (failing.has(agentId)) return failing.get(agentId)!;
     }
     return null;
+  }
+
+  /** Reset the condition of an agent when it is removed. */
+  setCondition(agentId: string, condition: AgentCondition): void {
+    setCondition(this.state, agentId, condition);
+  }
+
+  /** Whether an agent is silent, and answering agents could run all that a framework has stated in this role. */
+  canDoWithout(name: ClientName, agentId: string): boolean {
+    return canDoWithout(this.state, this.clientOf(name)!, agentId);
   }
 
   /** Records the GPUs that an agent has reported. They are stored only if the agent has several GPU models. */

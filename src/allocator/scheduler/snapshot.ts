@@ -14,7 +14,8 @@ import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 /** The scheduler's part of a snapshot; undefined if the scheduler has never been used. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
   const { nextSerial, passedMs, renewedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.scheduler;
-  if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
+  const { silent, nearlyFull } = state.scheduler;
+  if (nextSerial === 1 && ends.size + gpus.size + silent.size + nearlyFull.size === 0) return undefined;
 
   return {
     nextSerial,
@@ -31,6 +32,7 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
     }),
     ...(queues.byClient.size === 0 ? {} : { queues: takeQueues(state) }),
     ...(gpus.size === 0 ? {} : { gpus: [...gpus].map(([at, own]) => ({ agentId: state.agents.ids[at]!, gpus: own })) }),
+    ...(silent.size + nearlyFull.size === 0 ? {} : { silent: [...silent], nearlyFull: [...nearlyFull] }),
     starts: [],
     claims: [...saveClaims(state)],
   };
@@ -73,6 +75,8 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
   }
 
   for (const { agentId, gpus } of snapshot.gpus ?? []) scheduler.gpus.set(agentOf(agentId).index, gpus);
+  for (const id of snapshot.silent ?? []) scheduler.silent.add(id);
+  for (const id of snapshot.nearlyFull ?? []) scheduler.nearlyFull.add(id);
   for (const { role, untilMs } of snapshot.rests) scheduler.cooldowns.set(role, untilMs);
   scheduler.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
   scheduler.nextSerial = snapshot.nextSerial;

@@ -67,6 +67,10 @@ export class SchedulerTable {
   readonly withheld = new Map<number, Resources>();
   /** The GPUs of each agent that has several GPU models, by agent index. */
   readonly gpus = new Map<number, readonly Gpu[]>();
+  /** The ids of the agents that have missed their latest ping (requests/agent-conditions.ts). */
+  readonly silent = new Set<string>();
+  /** The ids of the agents that are inactive only because their disk is nearly full. */
+  readonly nearlyFull = new Set<string>();
   /**
    * For each role name: the time until which the role's requests get no new promises of a start time.
    *
@@ -101,7 +105,7 @@ export class SchedulerTable {
    * to be resubmitted, or for its agents to reregister.
    */
   readonly recovered = new Set<RecoveredPromise>();
-  /** Whether quotas, reservations or failing agents have changed since the last pass. */
+  /** Whether quotas, reservations, failing agents or conditions of agents have changed since the last pass. */
   isOutdated = false;
   /** Whether anything has changed since the last pass. */
   isStale = false;

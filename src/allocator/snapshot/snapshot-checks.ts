@@ -199,6 +199,8 @@ const checkGpus = objectOf({ agentId: checkIdOf, gpus: listOf(objectOf({ model: 
 
 const checkPlan = objectOf({
   gpus: (field, value) => listOf(checkGpus)(field, value ?? []),
+  silent: (field, value) => checkAgentIds(field, value ?? []),
+  nearlyFull: (field, value) => checkAgentIds(field, value ?? []),
   claims: (field, value) => listOf(checkClaim)(field, value ?? []),
   passedMs: (field, value) => orNull(checkMoment)(field, value ?? null),
   searchesLeft: (field, value) => checkCount(field, value ?? 0),

@@ -135,6 +135,9 @@ export interface PlanSnapshot {
   queues?: QueueSnapshot[];
   /** Of the agents with several models. */
   gpus?: { agentId: string; gpus: readonly { model: string; isFree: boolean }[] }[];
+  /** The ids of agents with these conditions; absent if there are none. */
+  silent?: string[];
+  nearlyFull?: string[];
   nextSerial: number;
   plannedMs: number | null;
   isStale: boolean;

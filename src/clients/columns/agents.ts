@@ -41,7 +41,8 @@ export const DEVICE_COLUMNS = {
   holder: { title: 'Task', value: holderOf },
 } as const satisfies Readonly<Record<string, SharedColumn<DeviceJson>>>;
 
-function activityOf({ active, failing, disk_pressure: hasDiskPressure }: AgentJson): string {
+function activityOf({ active, failing, silent, disk_pressure: hasDiskPressure }: AgentJson): string {
+  if (silent === true) return 'silent';
   if (hasDiskPressure === true) return 'disk-full';
   if (!active) return 'inactive';
   return failing === undefined ? 'active' : 'failing';

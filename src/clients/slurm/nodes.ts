@@ -26,6 +26,7 @@ function amountsOf(resources: AgentJson['resources']): Amounts {
 
 function stateOf({
   connected,
+  silent,
   deactivated,
   disk_pressure: hasDiskPressure,
   drain_info: drain,
@@ -34,6 +35,7 @@ function stateOf({
 }: AgentJson): Pick<Node, 'state' | 'reason'> {
   const cpus = Number(used['cpus'] ?? 0);
   if (!connected) return { state: 'down', reason: 'disconnected' };
+  if (silent === true) return { state: 'down', reason: 'silent' };
   if (deactivated) return { state: cpus > 0 ? 'draining' : 'drained', reason: drain ? 'drained' : 'deactivated' };
   if (hasDiskPressure === true) return { state: cpus > 0 ? 'draining' : 'drained', reason: 'disk nearly full' };
   return { state: cpus === 0 ? 'idle' : cpus < Number(resources['cpus']) ? 'mixed' : 'allocated', reason: '' };

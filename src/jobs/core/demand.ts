@@ -8,7 +8,7 @@ import type { AgentId } from '../../protocol/schema/schema.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
-import { recentlyFailedOn } from './failing-agents.js';
+import { keepsFailingOn, recentlyFailedOn } from './failing-agents.js';
 import { addLayout } from './layout.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
@@ -20,9 +20,6 @@ import { agentOfRequest } from '../../base/request-id.js';
 
 /** The number of requests in one call. */
 const REQUESTS_PER_CALL = 1000;
-
-/** A service that has failed at once so often in a row on an agent prefers other ones. */
-const FAILURES_TO_MOVE = 2;
 
 /** The users of a role share it fairly. A principal is one user, whatever accounts its jobs name. */
 function shareUserOf({ stored }: Job): string {
@@ -78,9 +75,8 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const isAwaited = followers.has(name) && counts.ready === 0;
   // The end of a task may let more instances or a follower wait. Its place is held until they are in the queue.
   const isLimited = ((hasMore && isStartable(job)) || isAwaited) && !isService(spec);
-  const limit = isService(spec) ? FAILURES_TO_MOVE : Infinity;
-  const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
-  const recent = recentlyFailedOn(job);
+  const failing = isService(spec) ? keepsFailingOn(job, 'blamed') : [];
+  const recent = isService(spec) ? keepsFailingOn(job, 'inRow') : recentlyFailedOn(job);
   return [...ids].map((id) => {
     const waiting = waitingIds.has(id) ? placement.waiting.get(id) : undefined;
     const [first] = waiting ?? [];
@@ -98,7 +94,7 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
       service: isService(spec),
       runningOn: id === name || !isService(spec) ? runningOn : [],
       avoided: failing,
-      failedOn: spec.gang === true ? recent : ofRetry,
+      failedOn: spec.gang === true || isService(spec) ? recent : ofRetry,
       excluded: [...placement.excluded.keys(), ...(id === name && first !== undefined ? agentsKeptByVolumes(job) : [])],
     };
     if (mayKeepPlaces(spec)) {

@@ -6,8 +6,9 @@ import { backoffMs } from '../../base/backoff.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
 import { updateRequest } from './instances.js';
+import { isKnownHealthy } from './lost-agents.js';
 import { isService } from './policies.js';
-import type { ControllerState, Instance, InstanceTask, Job } from './state.js';
+import { type ControllerState, hasTask, type Instance, type InstanceTask, type Job } from './state.js';
 import { timerOf } from './timers.js';
 
 /** A task that ends within this time has failed at once. */
@@ -15,6 +16,9 @@ const AT_ONCE_MS = 10_000;
 
 /** All jobs avoid an agent after so many such failures in a row of a job that has succeeded elsewhere. */
 const FAILURES_TO_AVOID = 3;
+
+/** A service that has failed at once so often in a row on an agent prefers other ones. */
+const FAILURES_TO_MOVE = 2;
 
 /** The time for which all jobs avoid an agent; it doubles while nothing succeeds there. */
 const FIRST_MS = 60_000;
@@ -45,10 +49,14 @@ export function noteEnd(
   if (hasFailed) {
     if (!isService(job.stored.spec)) instance.failedOn = agentId;
     const inRow = isAtOnce ? (before?.inRow ?? 0) + 1 : 0;
+    const isBlamed = isAtOnce && (!isService(job.stored.spec) || runsWellElsewhere(state, instance, agentId));
+    const blamed = isBlamed ? (before?.blamed ?? 0) + 1 : 0;
     placement.failures.delete(agentId);
-    placement.failures.set(agentId, { inRow, hasSucceededSince: false, untilMs: nowMs + AVOID_MS });
+    placement.failures.set(agentId, { inRow, blamed, hasSucceededSince: false, untilMs: nowMs + AVOID_MS });
     awaitExpiry(job, nowMs + AVOID_MS, effects);
-  } else if (before !== undefined) placement.failures.set(agentId, { ...before, inRow: 0, hasSucceededSince: true });
+  } else if (before !== undefined) {
+    placement.failures.set(agentId, { ...before, inRow: 0, blamed: 0, hasSucceededSince: true });
+  }
   if (isAtOnce) {
     const record = failing.agents.get(agentId) ?? { count: 0, reason: '', times: 0 };
     failing.agents.set(agentId, record);
@@ -60,6 +68,23 @@ export function noteEnd(
   failing.agents.delete(agentId);
   placement.succeededOn = agentId;
   for (const other of placement.failures.keys()) checkAgent(state, job, other, effects);
+}
+
+/** Whether the same version of a service is healthy on another agent, and has outlasted a failure at once. */
+function runsWellElsewhere(state: ControllerState, { job, revision }: Instance, agentId: AgentId): boolean {
+  for (const other of job.instances.values()) {
+    if (!hasTask(other) || other.revision !== revision || other.task.agentId === agentId) continue;
+    if (isKnownHealthy(state, other) && state.nowMs - (other.task.runningMs ?? state.nowMs) >= AT_ONCE_MS) return true;
+  }
+  return false;
+}
+
+/**
+ * The agents on which a service keeps failing at once, the most recent last. While it runs well nowhere, the cause may
+ * be its own, such as a database that is down. So only `blamed` failures outweigh the spreading of its instances.
+ */
+export function keepsFailingOn({ placement }: Job, count: 'inRow' | 'blamed'): AgentId[] {
+  return [...placement.failures].filter(([, own]) => own[count] >= FAILURES_TO_MOVE).map(([agentId]) => agentId);
 }
 
 /** The agents on which the latest task of the job has failed, the most recent last. Its retries avoid them. */
@@ -74,7 +99,7 @@ function checkAgent(state: ControllerState, job: Job, agentId: AgentId, effects:
   if (record === undefined || record.reason !== '' || record.count < FAILURES_TO_AVOID) return;
   const { succeededOn, failures } = job.placement;
   const worksElsewhere = succeededOn !== null && succeededOn !== agentId;
-  const failsHere = (failures.get(agentId)?.inRow ?? 0) >= FAILURES_TO_AVOID;
+  const failsHere = (failures.get(agentId)?.blamed ?? 0) >= FAILURES_TO_AVOID;
   if (!worksElsewhere || !failsHere) return;
   record.reason = `${record.count} tasks in a row failed at once`;
   state.failing.isChanged = true;

@@ -7,6 +7,8 @@ import type { WaitingSet } from './waiting-set.js';
 interface JobFailures {
   /** How many tasks have failed at once in a row. */
   readonly inRow: number;
+  /** How many of those speak against the agent. For a service: those while it ran well on another one. */
+  readonly blamed: number;
   readonly hasSucceededSince: boolean;
   /** When the failures are forgotten. */
   readonly untilMs: number;

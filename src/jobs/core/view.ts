@@ -65,7 +65,7 @@ export function stateOf(state: ControllerState, job: Job): JobState {
   if (isBetweenRuns(job)) return 'SCHEDULED';
   if (isOver(job) && !isService(spec)) return counts.failed > 0 ? 'FAILED' : 'SUCCEEDED';
   if (job.isHeld || (lacksAgents(job) && !updating.has(job))) return 'WAITING';
-  if (updating.has(job) || stored.pending !== undefined) return 'UPDATING';
+  if ((updating.has(job) && !isOutdated(spec)) || stored.pending !== undefined) return 'UPDATING';
   const launched = counts.running + counts.starting + counts.storing;
   // A new leader takes the health of instances from the registry, before their agents have confirmed that they run.
   const up = spec.health === undefined ? counts.running : Math.min(job.healthy, counts.running);
@@ -142,6 +142,16 @@ function delayIn(state: ControllerState, job: Job): string {
   return '';
 }
 
+/** Whether a job starts no instances until a user acts, although no user has stopped or held it. */
+export function isRefused({ timeZones, rejection }: ControllerState, { refusal, stored }: Job): boolean {
+  const { spec, message } = stored;
+  const isHeldByRestore = isService(spec)
+    ? isOutdated(spec) || isLost(spec)
+    : spec.hold === true && message !== undefined;
+
+  return isHeldByRestore || refusal !== '' || rejection !== '' || timeZones(spec.timezone ?? 'UTC') === null;
+}
+
 /** What keeps the whole job from starting instances; null if nothing does. */
 function standstillOf(state: ControllerState, job: Job): string | null {
   const { name, notBefore, timezone = 'UTC' } = job.stored.spec;
@@ -176,6 +186,11 @@ export interface JobMessage {
   readonly isOfInstance: boolean;
 }
 
+/** Whether the last change of a service is under way. A drain replaces instances, too, but is no change. */
+function isChanging({ updating }: ControllerState, job: Job): boolean {
+  return updating.has(job) && ![...job.instances.values()].some(({ task }) => task?.isMoving === true);
+}
+
 export function messageOf(state: ControllerState, job: Job): JobMessage {
   const standstill = standstillOf(state, job);
   if (standstill !== null) return { text: standstill, isOfInstance: false };
@@ -193,8 +208,12 @@ export function messageOf(state: ControllerState, job: Job): JobMessage {
   const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? lack : null);
   const now = ofJob ?? (failure || delayIn(state, job) || crash || misplacedText(state, job));
 
-  const text = [message, now].filter((part) => part !== '').join('; ');
-  return { text, isOfInstance: message === '' && ofJob === null && now !== '' };
+  // Later events of a service come first. They replace a failed change, which `changeFailureOf` still reports.
+  const isPast = isService(job.stored.spec) && now !== '' && !isChanging(state, job);
+  const note = isPast && job.stored.changeFailed === true ? '' : message;
+
+  const text = (isPast ? [now, note] : [note, now]).filter((part) => part !== '').join('; ');
+  return { text, isOfInstance: note === '' && ofJob === null && now !== '' };
 }
 
 /** Why the latest change has not taken effect, and will not by itself; null if it has or may. */

@@ -3,7 +3,7 @@ import { gauge, counter, type Metric, type Sample } from '../../platform/telemet
 import { awaitingCount, expectedCount, healthyCount } from '../core/lost-agents.js';
 import { isService } from '../core/policies.js';
 import { isOver, isStartable, type Job, roleOf } from '../core/state.js';
-import { isFailing } from '../core/view.js';
+import { isFailing, isRefused } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 
 interface RoleFigures {
@@ -32,7 +32,7 @@ export function jobFiguresOf(jobs: readonly FoundJob[], nowMs: number): JobFigur
     const role = roles.get(roleOf(job)) ?? { jobs: 0, refused: 0, waiting: 0, running: 0, awaiting: 0, stalledMs: 0 };
     roles.set(roleOf(job), role);
     role.jobs++;
-    if (job.refusal !== '') role.refused++;
+    if (isRefused(state, job)) role.refused++;
     role.running += job.counts.running;
     role.awaiting += awaitingCount(state, job);
     if (job.counts.ready === 0 || !isStartable(job)) continue;
@@ -76,7 +76,7 @@ export const JOB_METRICS: readonly Metric<Source>[] = [
   byRole('mete_jobs_active', 'Jobs that have not ended.', ({ jobs }) => jobs),
   byRole(
     'mete_jobs_refused',
-    'Jobs that may start no instances, as after the revocation of their owner.',
+    'Jobs that may start no instances, as after the revocation of their owner, or if a restore has held them.',
     ({ refused }) => refused,
   ),
   byRole('mete_instances_running', 'Instances of jobs that run.', ({ running }) => running),

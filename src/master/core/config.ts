@@ -35,6 +35,11 @@ export interface MasterConfig {
    */
   readonly optimisticOffers?: boolean;
   /**
+   * Whether work avoids silent agents, and instances may restart on a nearly full disk. Default: true. Set it to false
+   * to replay an event journal that was recorded before 0.6.0.
+   */
+  readonly agentConditions?: boolean;
+  /**
    * The budget: the maximum number of unsolicited offers per second, for all frameworks together. 0 means no limit. The
    * default grows with the number of clients (flow/budget.ts). Ignored if `allocator.firstOffers` is unlimited, which
    * turns pacing off.
@@ -124,6 +129,7 @@ export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
   adaptiveOffers: true,
   optimisticOffers: true,
+  agentConditions: true,
   agentPingTimeoutMs: PING_TIMEOUT_MS,
   maxAgentPingTimeouts: MAX_PING_TIMEOUTS,
   agentReregisterTimeoutMs: 10 * MINUTE,

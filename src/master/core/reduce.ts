@@ -93,7 +93,7 @@ const AGENT_CALLS: {
   EXECUTOR_TO_FRAMEWORK: messageToFramework,
   COMPLETED_TASKS: completedTasksReported,
   PONG: (state, agent, { lineage }, effects) => {
-    pong(agent);
+    pong(state, agent);
     if (lineage !== undefined) noteIdentity(state, agent, effects, lineage);
     refuseClaimantsOnPong(state, agent, effects);
     cancelRemoval(state, agent.id);

@@ -127,8 +127,10 @@ export interface Agent {
   resourceVersion: string | undefined;
   /** The Unix users that this agent substitutes for root as a task's default user, in order of preference. */
   defaultUsers: readonly string[];
-  /** Whether the agent's disk is nearly full. The agent is then not offered. */
+  /** Whether the agent's disk is nearly full. The agent is then not active. */
   hasDiskPressure: boolean;
+  /** Whether only its disk keeps it inactive. It is then offered for instances that can run nowhere else. */
+  isLastResort: boolean;
   /**
    * Whether the agent rejects new tasks because it was sent DRAIN. Even if the drain is cancelled, the agent keeps
    * rejecting them until all its current tasks have ended.

@@ -71,7 +71,9 @@ const queuedRequest = object(
     runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
     keptOn: agents('For each entry, the resources of one task are held on that agent.'),
     avoided: agents('Not used if another agent could run a task.'),
-    failedOn: agents('Like `avoided`, oldest first. If no other agent could run a task, the older ones are used.'),
+    failedOn: agents(
+      'Like `avoided`, oldest first. If no other agent could run a task, the older ones are used. For a service, they only break ties.',
+    ),
     excluded: agents('Not used.'),
     layout: since(5, optional(layout)),
     surplus: since(5, optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.'))),

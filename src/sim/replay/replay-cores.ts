@@ -21,6 +21,9 @@ const RULES_SINCE_VERSION = 6;
 /** The same for today's flow of offers, and the division of agents among stated demands. */
 const FLOW_SINCE_VERSION = 9;
 
+/** The same for today's use of silent agents, and of those with a nearly full disk. */
+const CONDITIONS_SINCE_VERSION = 9;
+
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {
   const taskOf = ({ id, agentId, state: taskState, resources }: Task): unknown[] => {
@@ -85,6 +88,7 @@ function masterOf({ config, version }: JournalHeader, engine: ReplayEngine): Mas
   return createMaster({
     adaptiveOffers,
     optimisticOffers: version >= FLOW_SINCE_VERSION,
+    agentConditions: version >= CONDITIONS_SINCE_VERSION,
     ...recorded,
     allocator: { ...recorded.allocator, ...order, ...sortersFor(recorded, engine), engine },
   });

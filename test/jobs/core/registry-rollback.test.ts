@@ -1,6 +1,7 @@
 /** A master whose disk was rolled back adopts what is newer than its registry, and downgrades no volume. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { jobFiguresOf } from '../../../src/jobs/shell/metrics.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 
@@ -138,6 +139,9 @@ for (const kind of ['backup', 'snapshot'] as const) {
       () => on.failOver(),
     );
     assert.match(on.job('db').message, /a later version .* mete release db/);
+    assert.equal(on.job('db').state, 'RUNNING');
+    const { state } = on.cluster.jobs!;
+    assert.equal(jobFiguresOf([{ state, job: state.jobs.get('db')! }], 0).roles.get('db')!.refused, 1);
     assert.equal(on.call({ type: 'RESTART', name: 'db' }).status, 409);
     assert.equal(on.listed('db').length, 1);
     assert.deepEqual(on.applyAll([DB]), ['db unchanged']);

@@ -4,7 +4,7 @@
  * agent that it could use. Otherwise they could starve the older claim.
  */
 import type { AllocatorState } from '../../state.js';
-import { groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
+import { awaitsPing, groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { amountsOn, claimsOnQuota, exceedsLimit, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
 import type { SchedulerCache, Claim, TaskClass, Placement, Row, Shape } from '../model.js';
@@ -69,6 +69,10 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
   const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
   const isAllowed = (row: Row): boolean => {
     const holder = holderOf(row);
+
+    // A silent agent may answer again in time, so a promised start stays there until the agent is unreachable.
+    if (holder === claim && claim.isPromised) return true;
+    if (awaitsPing(taskClass, row)) return false;
     if (holder === claim) return true;
     if (holder !== undefined && (holder.awaitsAgents || !outranks(owner, holder.owner))) return false;
 

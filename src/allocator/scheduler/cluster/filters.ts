@@ -13,6 +13,7 @@ import {
   type Shape,
 } from '../model.js';
 import { priorityClassOf, outranks } from '../order.js';
+import type { QueuedRecord } from '../requests/records.js';
 import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
 import { needOn, tasksWith } from './needs.js';
 import { countsAgents, pack } from './packing.js';
@@ -22,8 +23,13 @@ import { poolsFor, sumOf } from './pools.js';
  * Whether the agent is active, meets the request's constraints, and is compatible with the framework's capabilities.
  * Ignores free resources.
  */
-export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
-  if (!row.isOfferable || (row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
+export function suits(shape: Shape, row: Row): boolean {
+  return row.isOfferable && matches(shape, row);
+}
+
+/** Like `suits`, but the agent need not be active. */
+function matches({ lacks, sample, client }: Shape, row: Row): boolean {
+  if ((row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
   if (sample.near !== undefined && attributeValue(row.agent, sample.near) === null) return false;
 
   return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
@@ -55,7 +61,13 @@ export function allowedOn(taskClass: TaskClass, row: Row): number {
   if (taskClass.avoided.size > 0 && !taskClass.isService && taskClass.avoided.has(id)) return 0;
   if (taskClass.ports.length > 0 && !hasFreePorts(taskClass, row)) return 0;
 
-  return suits(taskClass, row) ? taskClass.maxPerAgent - (taskClass.running?.get(id) ?? 0) : 0;
+  const isUsable = (row.isOfferable || taskClass.lastResorts.has(id)) && matches(taskClass, row);
+  return isUsable ? taskClass.maxPerAgent - (taskClass.running?.get(id) ?? 0) : 0;
+}
+
+/** Whether the tasks stay off this agent until it answers pings again. */
+export function awaitsPing({ silent }: TaskClass, row: Row): boolean {
+  return silent.size > 0 && silent.has(row.agent.id);
 }
 
 /**
@@ -149,7 +161,7 @@ export function tasksNow(
     tasks = Math.min(tasks, tasksWithGpus(cache, taskClass, usableGpus(cache, taskClass, row, nowMs)));
   }
 
-  if (afterMaintenance(taskClass, row, nowMs) > nowMs) return 0;
+  if (afterMaintenance(taskClass, row, nowMs) > nowMs || awaitsPing(taskClass, row)) return 0;
   return Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
@@ -274,8 +286,12 @@ export function competes(cache: SchedulerCache, first: TaskClass, second: Shape,
 
 /**
  * Scores an agent for spreading a service; the agent with the lowest score is chosen. The score is the number of the
- * service's instances on the agent, plus a large penalty if the service should avoid the agent.
+ * service's instances on the agent, plus a large penalty if the service should avoid the agent. Other failures only
+ * break ties: they add less than 1, and the latest adds the most.
  */
-export function spreadScore(taskClass: TaskClass, { agent: { id } }: Row): number {
-  return (taskClass.avoided.has(id) ? 2 ** 30 : 0) + (taskClass.running!.get(id) ?? 0);
+export function spreadScore({ avoided, running, entries }: TaskClass, { agent: { id } }: Row): number {
+  const { failedOn } = (entries[0]!.record as QueuedRecord).queued;
+  const recency = (failedOn.indexOf(id) + 1) / (failedOn.length + 1);
+
+  return (avoided.has(id) ? 2 ** 30 : 0) + (running!.get(id) ?? 0) + recency;
 }

@@ -8,9 +8,9 @@ import { isPlanned } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
-import { isEnough, capacityOn } from '../cluster/filters.js';
 import type { SchedulerCache, Entry, TaskClass, Shape } from '../model.js';
 import { delayOf } from '../order.js';
+import { applyConditions, couldRun } from './agent-conditions.js';
 import { joinClass, type ClassKeys, leaveClass } from './task-classes.js';
 import { isQueued, tasksByAgent, tierOf } from './records.js';
 import { shapeOf } from './shapes.js';
@@ -148,6 +148,7 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   taskClass.hasCapacity = null;
   if (!isQueued(record)) {
     taskClass.excluded = declinedAgents(state, client, record);
+    taskClass.mayAvoid = applyConditions(state, cache, taskClass);
     return;
   }
 
@@ -156,18 +157,17 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   if (isService || maxPerAgent !== null) taskClass.running = tasksByAgent(record);
   if (excluded.length + taskClass.excluded.size > 0) taskClass.excluded = new Set(excluded);
 
-  const hasFailures = failing.length + avoided.length + failedOn.length > 0;
-  taskClass.mayAvoid = hasFailures && !isService;
-  if (!hasFailures && taskClass.avoided.size === 0) return;
-
   // For a service, avoiding an agent is only a preference: running there is better than staying down.
-  taskClass.avoided = new Set(isService ? [...failing, ...avoided] : []);
-  if (isService) return;
+  const hasFailures = failing.length + avoided.length + failedOn.length > 0;
+  if (hasFailures || taskClass.avoided.size > 0) taskClass.avoided = new Set(isService ? [...failing, ...avoided] : []);
+
+  taskClass.mayAvoid = applyConditions(state, cache, taskClass) || (hasFailures && !isService);
+  if (!hasFailures || isService) return;
 
   for (const ids of [failing, avoided, ...failedOn.map((id) => [id]).reverse()]) {
     const before = taskClass.avoided;
     taskClass.avoided = new Set([...before, ...ids]);
-    if (!isEnough(taskClass, cache.rows, (row) => capacityOn(cache, taskClass, row))) taskClass.avoided = before;
+    if (!couldRun(cache, taskClass)) taskClass.avoided = before;
   }
 }
 

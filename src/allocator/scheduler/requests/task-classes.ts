@@ -107,6 +107,8 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
     entries: [],
     excluded: NO_AGENTS,
     avoided: NO_AGENTS,
+    silent: NO_AGENTS,
+    lastResorts: NO_AGENTS,
     mayAvoid: false,
     running: null,
     hasCapacity: null,

@@ -5,7 +5,7 @@
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
-import { hasCapacity } from '../cluster/filters.js';
+import { awaitsPing, hasCapacity } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
 import type { SchedulerCache, Entry, Estimate, TaskClass, Placement, Row, UserQueue } from '../model.js';
@@ -47,8 +47,8 @@ export class Forecast {
     count: number,
   ): (Estimate & { readonly booked: readonly Placement[] }) | null {
     const { cache, nowMs, rows } = this;
-    const any = (): boolean => true;
-    const search = { taskClass, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
+    const isAllowed = (row: Row): boolean => !awaitsPing(taskClass, row);
+    const search = { taskClass, nowMs, rows, count, usesEstimates: true, isAllowed, isPreferred: () => true };
     const earliestMs = Math.max(nowMs, quotaStartMs(cache, taskClass, claimsOnQuota(cache, entry), nowMs - LATE_MS));
     const slots = soonestSlots(cache, search).filter(({ startMs }) => taskClass.gangSize > 1 || startMs < Infinity);
     const startMs = Math.max(earliestMs, (taskClass.gangSize > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);

@@ -56,6 +56,8 @@ export interface QueueExplanation {
   readonly isBlockedByServices: boolean;
   /** Agents that have enough free resources, but are avoided because tasks have failed there. */
   readonly avoided: readonly string[];
+  /** Agents that have enough free resources, but miss pings. */
+  readonly silent: readonly string[];
   /**
    * Agents that have enough free resources, but that the job has excluded. A job excludes an agent if a recent offer
    * from that agent was unusable, or if the agent is needed for instances whose volumes are there.
@@ -116,6 +118,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     rest = rest.filter((row) => !taken.has(row));
     return [...taken].map(({ agent }) => agent.id);
   };
+  const silent = take((id) => taskClass.silent.has(id));
   const avoided = take((id) => !taskClass.isService && taskClass.avoided.has(id));
   const partlyUsed = take((_, row) => !hasFree(cache, taskClass, row, (at) => needOn(cache, taskClass, row, at, 1)));
   const otherGpus = take((_, row) => {
@@ -157,6 +160,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
       !hasCapacity(cache, taskClass) &&
       isFeasible(cache, taskClass),
     avoided,
+    silent,
     unusable,
     atMaximum,
     inMaintenance,

@@ -14,6 +14,7 @@ import { attributesFromMessages, resourcesFromMessages } from '../../../resource
 import type { Resources } from '../../../resources/resources.js';
 import { plainOf } from '../../../resources/transform.js';
 import { indexAddress } from './addresses.js';
+import { acceptsTasks, updateCondition } from './conditions.js';
 import { awaitDevices } from './devices.js';
 import type { AllocatorAgent } from '../allocator-batches.js';
 import { agentAdded } from '../changes.js';
@@ -91,6 +92,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],
     hasDiskPressure: call.hasDiskPressure ?? false,
+    isLastResort: false,
     rejectsTasks: false,
     active: true,
     registeredMs: state.nowMs,
@@ -237,8 +239,8 @@ export function cancelReregistrationTimeout(agent: Agent, effects: MasterEffect[
 
 /** Resumes offers for an agent, if it is connected and has disk space, and no operator has deactivated it. */
 export function activateAgent(state: MasterState, agent: Agent): void {
-  if (agent.active || agent.link === null || agent.hasDiskPressure || state.deactivatedAgents.has(agent.id)) return;
-  if (agent.rejectsTasks && agent.tasks.size > 0) return;
+  updateCondition(state, agent);
+  if (agent.active || agent.hasDiskPressure || !acceptsTasks(state, agent)) return;
 
   agent.rejectsTasks = false;
   agent.active = true;
@@ -249,10 +251,11 @@ export function activateAgent(state: MasterState, agent: Agent): void {
 export function deactivateAgent(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.active = false;
   state.allocator.deactivateAgent(agent.id);
+  updateCondition(state, agent);
   rescindAgentOffers(state, agent, effects);
 }
 
-/** Records whether an agent's disk is nearly full. Such an agent keeps its tasks, but is not offered. */
+/** Records whether an agent's disk is nearly full. Such an agent keeps its tasks, but gets no new work. */
 export function setDiskPressure(state: MasterState, agent: Agent, hasPressure: boolean, effects: MasterEffect[]): void {
   if (hasPressure === agent.hasDiskPressure) return;
 

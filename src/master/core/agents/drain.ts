@@ -15,6 +15,7 @@ import { MOVES_LABEL } from '../../../protocol/messages/drain-label.js';
 import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type KillPolicy } from '../../../protocol/messages/task.js';
+import { isOffered } from './conditions.js';
 import { agentLost, endUnreachableTask, removeAgentRecord, loseTask } from './loss.js';
 import { activateAgent, deactivateAgent, ipOfAgent, type Registration } from './agents.js';
 import type { MasterEffect } from '../events.js';
@@ -50,7 +51,7 @@ export function shutdownReason(state: MasterState, link: LinkRecord, call: Regis
 export function deactivate(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   state.deactivatedAgents.add(id);
   const agent = state.agents.get(id);
-  if (agent?.active === true) deactivateAgent(state, agent, effects);
+  if (agent !== undefined && isOffered(agent)) deactivateAgent(state, agent, effects);
 }
 
 /** Resumes offers for an agent; false if it has been removed meanwhile. */

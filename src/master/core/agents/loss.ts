@@ -12,6 +12,7 @@ import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { invalidateOffers, removeInverseOffer } from '../offers/offers.js';
 import { removeAgentOperations, loseOperations } from '../operations/feedback.js';
+import { forgetCondition } from './conditions.js';
 import { stopPings } from './pings.js';
 import { scheduleRegistryGc } from './registry-gc.js';
 import { beginTransition, endTransition } from './transitions.js';
@@ -183,6 +184,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   agentRemoved(state, agent);
   removeAddress(state, agent);
   stopPings(agent, effects);
+  forgetCondition(state, agent);
   effects.push({ type: 'ClearTimer', timer: reregisterTimer(agent) });
   if (agent.link !== null) closeLink(state, agent.link, reason, effects);
   dropLink(state, agent, effects);

@@ -5,6 +5,7 @@
 import type { MasterEffect } from '../events.js';
 import { toAgent } from '../send.js';
 import type { Agent, MasterState } from '../state.js';
+import { endSilence } from './conditions.js';
 
 function pingTimer(agent: Agent): string {
   return `ping/${agent.id}`;
@@ -49,8 +50,8 @@ export function isOutOfContact(agent: Agent): boolean {
   return agent.link === null || missesPings(agent);
 }
 
-export function pong(agent: Agent): void {
-  agent.pingTimeouts = 0;
+export function pong(state: MasterState, agent: Agent): void {
+  endSilence(state, agent);
   agent.pinged = false;
   agent.openPings = Math.max(0, agent.openPings - 1);
 }

@@ -30,6 +30,7 @@ import {
   applyMaintenance,
 } from './agents.js';
 import { scheduleReport } from './completed-tasks.js';
+import { endSilence, isOffered } from './conditions.js';
 import { shutdownReason, continueDrain } from './drain.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import type { MasterEffect } from '../events.js';
@@ -184,7 +185,7 @@ function readmitAgent(
   recoverEnds(state, agent, call.tasks ?? []);
   restoreUnreachableTasks(state, agent);
   agent.rejectsTasks = call.drainConfig !== undefined && agent.tasks.size > 0;
-  if (agent.rejectsTasks && agent.active) deactivateAgent(state, agent, effects);
+  if (agent.rejectsTasks && isOffered(agent)) deactivateAgent(state, agent, effects);
   toAgent(agent, reregisteredMessage(state, agent, missingTasks(state, agent, call, effects)), effects);
   startPings(state, agent, effects);
   if (isUnknown) for (const task of entered) sendReregisteredStatus(state, task, message, effects);
@@ -288,7 +289,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   recoverFrameworks(state, call, effects);
   reconcileKnown(state, agent, call, effects);
   cancelReregistrationTimeout(agent, effects);
-  agent.pingTimeouts = 0;
+  endSilence(state, agent);
   setDiskPressure(state, agent, call.hasDiskPressure ?? false, effects);
   agent.rejectsTasks = call.drainConfig !== undefined;
   activateAgent(state, agent);

@@ -4,6 +4,7 @@
  * leaves the queue and does not count against the rate limit.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
+import { updateCondition } from './conditions.js';
 import { markUnreachable } from './loss.js';
 import type { MasterEffect } from '../events.js';
 import { ping } from './pings.js';
@@ -15,7 +16,8 @@ import type { MasterState } from '../state.js';
 export function pingTimedOut(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   const agent = state.agents.get(id);
   if (agent === undefined) return;
-  if (agent.pinged && ++agent.pingTimeouts >= state.settings.maxAgentPingTimeouts) {
+  if (agent.pinged && ++agent.pingTimeouts === 1) updateCondition(state, agent);
+  if (agent.pinged && agent.pingTimeouts >= state.settings.maxAgentPingTimeouts) {
     scheduleUnreachable(state, id, 'health check timed out', effects);
   }
   ping(state, agent, effects);

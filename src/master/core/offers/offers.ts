@@ -12,6 +12,7 @@ import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/sch
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
+import { isOffered, skipIfSilent } from '../agents/conditions.js';
 import type { MasterEffect } from '../events.js';
 import { noteAnswered, noteDeclined, noteSent, noteUnsent } from '../flow/responses.js';
 import { runFlow } from '../flow/run.js';
@@ -101,12 +102,18 @@ type Parties = Pick<Offer, 'framework' | 'agent' | 'role' | 'isForDemand'>;
 function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | null {
   const framework = state.frameworks.get(rows.frameworkId(row) as FrameworkId);
   const agent = state.agents.get(rows.agentId(row) as AgentId);
-  if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
+  if (framework?.active !== true || agent === undefined || !isOffered(agent) || hasMaxExecutors(state, agent))
+    return null;
+
+  // The scheduler has made this decision for its own offers.
+  const role = rows.role(row);
+  if (agent.pingTimeouts > 0 && rows.planned(row) === undefined && skipIfSilent(state, { framework, agent, role })) {
+    return null;
+  }
 
   // Make no new offers on an agent while an ACCEPT of an optimistic offer is waiting there. That ACCEPT waits until the
   // agent's other offers are answered, so new offers could delay it forever. Offers for stated demand are exempt,
   // because they are answered at once.
-  const role = rows.role(row);
   const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
   return isForDemand || !state.optimistic.accepts.has(agent) ? { framework, agent, role, isForDemand } : null;
 }

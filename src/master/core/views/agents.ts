@@ -15,6 +15,7 @@ import { attributesFromMessages, resourcesFromMessages } from '../../../resource
 import { reservedByRole, resourceModel } from '../../../resources/print-model.js';
 import { printRanges } from '../../../resources/print-text.js';
 import type { Resources } from '../../../resources/resources.js';
+import { missesPings } from '../agents/pings.js';
 import { pidOf } from './describe.js';
 import type { Agent, MasterState } from '../state.js';
 import { offeredOf, usedOnAgent } from '../usage.js';
@@ -93,6 +94,7 @@ export function viewAgent(
     connected: agent.link !== null,
     deactivated: state.deactivatedAgents.has(id),
     disk_pressure: agent.hasDiskPressure ? true : undefined,
+    silent: missesPings(agent) ? true : undefined,
     failing: state.allocator.queue.failureOf(id) ?? undefined,
     version: agent.version,
     release: agent.release,

@@ -74,6 +74,7 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   if (found.inMaintenance.length > 0) {
     add('maintenance', `it would not end before the maintenance of ${hostsText(state, found.inMaintenance)}`);
   }
+  if (found.silent.length > 0) add('silent', `it avoids ${hostsText(state, found.silent)}, where pings get no answer`);
   if (avoided.length > 0) add('avoided', `it avoids ${hostsText(state, avoided)}, where tasks have failed`);
   if (unusable.length > 0) {
     const why = 'where it could not be launched, or a port or volume that it needs is not free';
@@ -98,6 +99,7 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
     [found.partlyUsed, 'exclusive', 'not available as a whole'],
     [found.takenPorts, 'ports', 'its fixed port is not free'],
     [found.otherGpus, 'gpu-model', 'its free GPUs are of another model'],
+    [found.silent, 'silent', 'does not answer pings'],
     [found.avoided, 'avoided', 'avoided after failures'],
     [found.unusable, 'avoided', 'avoided: it could not be launched there'],
   ] as const) {
