@@ -293,6 +293,38 @@ test('[B95] with --etcd, masters get the settings of etcd, and agents the addres
   assert.deepEqual(files.map(read), before);
 });
 
+test('the settings of all machines follow a new address and a replaced master', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  const settings = (name: string) => JSON.parse(read(name));
+  const having = (text: string): string[] =>
+    ['m1/master.json', 'm1/etcd.env', 'm2/master.json', 'm2/etcd.env', 'a1/agent.json', 'a2/agent.json'].filter(
+      (name) => read(name).includes(text),
+    );
+  await certs('init');
+  await certs('issue', '--etcd', 'm1=10.77.0.1', 'm2=10.77.0.2', 'm3=10.77.0.3');
+  await certs('issue', 'a1=10.77.0.4');
+  await certs('issue', 'a2=10.77.0.5', '--set', 'ip=0.0.0.0', '--set', 'master=masters.lan:5050');
+  writeFileSync(join(dir, 'm2/etcd.env'), `${read('m2/etcd.env')}ETCD_QUOTA_BACKEND_BYTES=1\n`);
+
+  const moved = await certs('issue', 'a1=10.77.0.44', 'a2=10.77.0.55', 'm2=10.77.0.22', '--renew');
+  assert.match(moved.out, /settings of a1, a2, m1, m2, m3 have changed/);
+  assert.doesNotMatch(moved.out, /copy only/);
+  assert.deepEqual([settings('a1/agent.json').ip, settings('a1/agent.json').hostname], ['10.77.0.44', '10.77.0.44']);
+  assert.deepEqual([settings('a2/agent.json').ip, settings('a2/agent.json').master], ['0.0.0.0', 'masters.lan:5050']);
+  assert.deepEqual([having('10.77.0.2:'), having('10.77.0.2"')], [[], []]);
+  assert.match(read('m2/etcd.env'), /^ETCD_LISTEN_PEER_URLS=https:..10.77.0.22:2380$[^]*^ETCD_QUOTA_BACKEND_BYTES=1$/m);
+
+  assert.match((await certs('revoke', 'm3')).out, /settings of a1, m1, m2 have changed/);
+  await certs('issue', '--etcd', 'm4=10.77.0.6');
+  assert.deepEqual(having('10.77.0.3'), []);
+  assert.equal(settings('a1/agent.json').master, '10.77.0.1:5050,10.77.0.22:5050,10.77.0.6:5050');
+  for (const name of ['m1', 'm4']) {
+    assert.equal(settings(`${name}/master.json`).zk, 'etcds://10.77.0.1:2379,10.77.0.22:2379,10.77.0.6:2379/mete');
+    assert.match(read(`${name}/etcd.env`), /^ETCD_INITIAL_CLUSTER=m1=[^,]*,m2=[^,]*,m4=[^,]*$/m);
+  }
+});
+
 test('[B95] invalid uses of --etcd and --set are rejected before anything is written', async (t) => {
   const { dir, certs } = certsIn(t);
   await certs('init');

@@ -3,18 +3,13 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readJsonFile, readTextFile } from '../../../platform/settings/text-file.js';
-import {
-  type Certificate,
-  type Revocation,
-  revocationList,
-  revocationListInDer,
-} from '../../../platform/tls/certificates.js';
+import { type Certificate, revocationList, revocationListInDer } from '../../../platform/tls/certificates.js';
 import { FILES } from './configuration.js';
 import { membersIn } from './etcd.js';
+import { revocationsIn } from './issued.js';
 import { writeFile } from './write-file.js';
 
 export const AUTHORITY_KEY = 'ca.key';
-const REVOKED = 'revoked.json';
 const ROTATION = 'rotation.json';
 
 /** What `mete certs rotate` has done. While it runs, both authorities are trusted. */
@@ -31,15 +26,6 @@ export function rotationIn(dir: string): Rotation {
 
 export function writeRotation(dir: string, rotation: Rotation): void {
   writeFile(join(dir, ROTATION), `${JSON.stringify(rotation, null, 2)}\n`, true);
-}
-
-export function revocationsIn(dir: string): Revocation[] {
-  const path = join(dir, REVOKED);
-  return existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
-}
-
-export function writeRevocations(dir: string, revoked: readonly Revocation[]): void {
-  writeFile(join(dir, REVOKED), `${JSON.stringify(revoked, null, 2)}\n`);
 }
 
 /** `cert` is all of `ca.crt`, whose first certificate is the one that issues. Throws MeteError. */

@@ -3,31 +3,23 @@
  * each machine and user, which is copied there. Existing certificates are only replaced with `--renew`.
  */
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
 import { PURPOSES, type Purpose } from '../../../base/peer-certificate.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
-import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { integer, oneOf } from '../../../platform/settings/value-types.js';
 import {
   type Certificate,
   createAuthority,
   issueCertificate,
-  peerOf,
   type Revocation,
 } from '../../../platform/tls/certificates.js';
 import type { CommandContext } from '../context.js';
-import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
-import {
-  AUTHORITY_KEY,
-  readAuthority,
-  revocationsIn,
-  writeEtcdTrust,
-  writeRevocations,
-  writeTrust,
-} from './authority.js';
+import { wrapWords } from '../table.js';
+import { formerOf, updateAddresses } from './addresses.js';
+import { AUTHORITY_KEY, readAuthority, writeEtcdTrust, writeTrust } from './authority.js';
 import {
   addSettings,
   configurationsFor,
@@ -37,6 +29,18 @@ import {
   isGenerated,
 } from './configuration.js';
 import { environmentOf, membersIn, settingsOfCluster, withMembers, withPort, writeMembers } from './etcd.js';
+import {
+  certificatesIn,
+  hostsIn,
+  type Issued,
+  issuedIn,
+  LOOPBACK,
+  purposeIn,
+  remoteHosts,
+  revocationsIn,
+  writeIssued,
+  writeRevocations,
+} from './issued.js';
 import { hashedCredentials, hasPassword, randomPassword } from './passwords.js';
 import { writeFile as write } from './write-file.js';
 
@@ -62,16 +66,7 @@ export const DAYS = integer({ min: 1, max: 36_500 });
 
 const PURPOSE = oneOf(PURPOSES);
 
-/**
- * Lists every issued certificate, because one stays valid after it is renewed or its directory is removed. Earlier
- * releases listed only renewed ones, hence the name of the file.
- */
-const ISSUED = 'renewed.json';
-
 export const DAY_MS = 24 * 3600 * 1000;
-
-/** Every machine can use its certificate for itself. */
-const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 
 function exists(path: string, hint: string): MeteError {
   return new MeteError('ALREADY_EXISTS', { field: 'certificate', value: path, reason: 'it exists already', hint });
@@ -111,24 +106,6 @@ function wantedOf(text: string): Wanted {
   const invalid = hosts.find((host) => isIP(host) === 0 && !/^(\*\.)?[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(host));
   if (invalid === undefined) return { name, hosts };
   return rejectValue(name, invalid, 'it is neither a host name nor an IP address', 'write NAME=HOST,ADDRESS');
-}
-
-/** The hosts of an existing certificate. */
-export function hostsIn(certificate: X509Certificate): string[] {
-  const names = certificate.subjectAltName?.split(', ') ?? [];
-  const hosts = names.map((entry) => entry.replace(/^(DNS|IP Address):/, '')).filter((host) => !isNameOfPurpose(host));
-  return hosts.map((host) => (isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host));
-}
-
-/** The certificates of a directory, by name. */
-export function certificatesIn(dir: string): Map<string, X509Certificate> {
-  const names = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.cert)));
-  return new Map(names.map((name) => [name, new X509Certificate(readFileSync(join(dir, name, FILES.cert)))]));
-}
-
-/** The purpose that a certificate states; null: none, as those of earlier versions. */
-export function purposeIn(certificate: X509Certificate): Purpose | null {
-  return peerOf(certificate)?.purposes?.[0] ?? null;
 }
 
 /**
@@ -197,7 +174,7 @@ function givenPurpose({ for: text, etcd = false }: IssueFlags): Purpose | undefi
 
 const machineOf = ({ name, hosts }: Planned): Wanted => ({
   name,
-  hosts: hosts.filter((host) => !LOOPBACK.includes(host)),
+  hosts: remoteHosts(hosts),
 });
 
 export function issueCertificates(names: readonly string[], flags: IssueFlags, { out }: CommandContext): void {
@@ -208,7 +185,8 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
   const days = Math.min(wantedDays, daysLeftOf(authority, dir));
   const wanted = names.map(wantedOf);
 
-  const known = certificatesIn(dir);
+  const before = formerOf(dir);
+  const known = before.certificates;
   const found = wanted.find(({ name }) => known.has(name));
   if (found !== undefined && !renew) throw exists(join(dir, found.name, FILES.cert), 'add --renew to replace it');
 
@@ -218,9 +196,12 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     rejectValue('--set', set[0], 'users have no settings', 'name a machine, or leave it out');
   }
 
-  const members = withPort(
-    withMembers(membersIn(dir), etcd ? planned.map(machineOf) : []),
-    planned.filter(({ purpose }) => purpose === 'master').map(({ name }) => name),
+  // A member that is renewed follows its new certificate, also without `--etcd`.
+  const masters = planned.filter(({ purpose }) => purpose === 'master').map(machineOf);
+  const joining = masters.filter(({ name }) => etcd || before.members.some((member) => member.name === name));
+  const recorded = withPort(
+    withMembers(before.members, joining),
+    masters.map(({ name }) => name),
     set,
   );
   const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
@@ -235,7 +216,8 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     return { ...plan, settings, made };
   });
   writeIssued(dir, issued);
-  if (members.length > 0) writeMembers(dir, members);
+  if (recorded.length > 0) writeMembers(dir, recorded);
+  const members = membersIn(dir);
 
   for (const certificate of certificates) {
     const { name, hosts, purpose, settings, made } = certificate;
@@ -254,33 +236,29 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
       addSettings(place, settingsOfCluster(machineOf(certificate), members));
     addSettings(place, settings);
 
-    const member = etcd ? members.find((other) => other.name === name) : undefined;
-    if (member !== undefined) {
+    const member = members.find((other) => other.name === name);
+    if (member !== undefined && (etcd || !isRenewal)) {
       write(join(place, FILES.etcdEnvironment), environmentOf(member, members));
       writeEtcdTrust(dir, name);
     }
+  }
 
+  const changed = updateAddresses(dir, before);
+  for (const { name, hosts, purpose } of certificates) {
+    const place = join(dir, name);
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
     if (days < wantedDays) out('  it ends with the authority');
     if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');
-    const hasSameSettings = hosts.length > 0 && known.has(name) && !etcd && set.length === 0;
+    const hasSameSettings = hosts.length > 0 && known.has(name) && !etcd && set.length === 0 && !changed.includes(name);
     if (hasSameSettings) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
   }
+  reportAddresses(changed, out);
 }
 
-type Issued = readonly [name: string, serialNumber: string, purpose?: Purpose | null];
+function reportAddresses(names: readonly string[], out: CommandContext['out']): void {
+  if (names.length === 0) return;
 
-/** The listed certificates, and those in the directory that an earlier release has not listed. */
-export function issuedIn(dir: string, known: ReadonlyMap<string, X509Certificate>): Issued[] {
-  const path = join(dir, ISSUED);
-  const listed = existsSync(path) ? (readJsonFile(path, '--dir') as Issued[]) : [];
-  const keys = new Set(listed.map(([name, serialNumber]) => `${name}/${serialNumber}`));
-  const unlisted = [...known].filter(([name, { serialNumber }]) => !keys.has(`${name}/${serialNumber}`));
-  return [...listed, ...unlisted.map(([name, found]): Issued => [name, found.serialNumber, purposeIn(found)])];
-}
-
-export function writeIssued(dir: string, issued: readonly Issued[]): void {
-  write(join(dir, ISSUED), `${JSON.stringify(issued)}\n`);
+  out(wrapWords(`the addresses in the settings of ${names.join(', ')} have changed; copy them, too`, 80, '  '));
 }
 
 /** Makes a key once, and returns it. */
@@ -322,9 +300,10 @@ export function revokeCertificates(
     if (found.length === 0) throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: name, reason, hint });
     return found.map(([, serialNumber]) => ({ serialNumber, atMs }));
   });
-  const before = revocationsIn(dir);
-  const known = new Set(before.map(({ serialNumber }) => serialNumber));
-  const all = [...before, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
+  const before = formerOf(dir);
+  const listed = revocationsIn(dir);
+  const known = new Set(listed.map(({ serialNumber }) => serialNumber));
+  const all = [...listed, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
   writeRevocations(dir, all);
   writeTrust(dir);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
@@ -343,6 +322,7 @@ export function revokeCertificates(
       `also copy ${join(dir, members[0]!.name, FILES.etcdRevocations)} to all masters, and restart their etcd in turn`,
     );
   }
+  reportAddresses(updateAddresses(dir, before), out);
 
   for (const name of names) if (hasPassword(dir, name)) out(`${name} also has a password; to end it: ${removal(name)}`);
 }

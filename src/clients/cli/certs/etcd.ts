@@ -12,6 +12,7 @@ import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { integer } from '../../../platform/settings/value-types.js';
 import { namesOfPurposes } from '../../../platform/tls/purposes.js';
 import { FILES, givenSettings, type MachineSettings } from './configuration.js';
+import { certificatesIn, issuedIn, revocationsIn } from './issued.js';
 import { writeFile } from './write-file.js';
 
 const MEMBERS = 'etcd.json';
@@ -23,7 +24,7 @@ const PORTS = { client: 2379, peer: 2380, master: 5050 } as const;
 
 const PORT = integer({ min: 1, max: 65_535 });
 
-interface Machine {
+export interface Machine {
   readonly name: string;
   /** Without the loopback addresses. */
   readonly hosts: readonly string[];
@@ -36,12 +37,26 @@ export interface Member {
   readonly port?: number;
 }
 
-const ipOf = ({ hosts }: Machine): string | undefined => hosts.find((host) => isIP(host) !== 0);
+export const ipOf = ({ hosts }: Machine): string | undefined => hosts.find((host) => isIP(host) !== 0);
 
-/** The members of a directory's cluster; none if it was made without `--etcd`. */
-export function membersIn(dir: string): Member[] {
+/** The machines that were ever issued with `--etcd`, also the revoked ones. */
+export function recordedMembers(dir: string): Member[] {
   const path = join(dir, MEMBERS);
   return existsSync(path) ? (readJsonFile(path, '--dir') as Member[]) : [];
+}
+
+/** The members of a directory's cluster: the recorded ones that have a master's certificate that is not revoked. */
+export function membersIn(dir: string): Member[] {
+  const known = certificatesIn(dir);
+  const revoked = new Set(revocationsIn(dir).map(({ serialNumber }) => serialNumber));
+  const latest = new Map(issuedIn(dir, known).map(([name, serial, purpose]) => [name, { serial, purpose }]));
+
+  return recordedMembers(dir).filter(({ name }) => {
+    const certificate = latest.get(name);
+    return (
+      certificate === undefined || (!revoked.has(certificate.serial) && (certificate.purpose ?? 'master') === 'master')
+    );
+  });
 }
 
 /** The former members, with these machines added or at their new addresses. Throws MeteError. */
@@ -67,14 +82,21 @@ export function writeMembers(dir: string, members: readonly Member[]): void {
   writeFile(join(dir, MEMBERS), `${JSON.stringify(members, null, 2)}\n`);
 }
 
+/** `HOST:PORT` of the members' etcd servers, and of their masters, by the setting that lists them. */
+export function serversOf(members: readonly Member[]): { zk: string[]; master: string[] } {
+  return {
+    zk: members.map(({ ip }) => hostPort(ip, PORTS.client)),
+    master: members.map(({ ip, port = PORTS.master }) => hostPort(ip, port)),
+  };
+}
+
 /** The settings with which a machine joins the cluster. The work directories are those of the systemd units. */
 export function settingsOfCluster(machine: Machine, members: readonly Member[]): MachineSettings {
-  const servers = members.map(({ ip }) => hostPort(ip, PORTS.client)).join(',');
-  const masters = members.map(({ ip, port = PORTS.master }) => hostPort(ip, port)).join(',');
+  const { zk, master } = serversOf(members);
   const own = { ip: ipOf(machine), hostname: machine.hosts[0] };
   return {
-    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${servers}/mete` },
-    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: masters },
+    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${zk.join()}/mete` },
+    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: master.join() },
   };
 }
 

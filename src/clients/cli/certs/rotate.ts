@@ -10,18 +10,11 @@ import { oneOf } from '../../../platform/settings/value-types.js';
 import { type Certificate, commonName, createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
 import type { CommandContext } from '../context.js';
 import { wrapWords } from '../table.js';
-import {
-  AUTHORITY_KEY,
-  firstCertificate,
-  readAuthority,
-  revocationsIn,
-  rotationIn,
-  writeRotation,
-  writeTrust,
-} from './authority.js';
-import { certificatesIn, DAY_MS, DAYS, hostsIn, issuedIn, purposeIn, writeIssued } from './certs.js';
+import { AUTHORITY_KEY, firstCertificate, readAuthority, rotationIn, writeRotation, writeTrust } from './authority.js';
+import { DAY_MS, DAYS } from './certs.js';
 import { FILES } from './configuration.js';
 import { membersIn } from './etcd.js';
+import { certificatesIn, hostsIn, issuedIn, purposeIn, revocationsIn, writeIssued } from './issued.js';
 import { writeFile } from './write-file.js';
 
 export interface RotateFlags {
