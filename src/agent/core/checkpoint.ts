@@ -73,6 +73,9 @@ export function checkpoint(effects: Effects, key: string, record: CheckpointReco
 export function checkpointAgent(state: AgentState, effects: Effects): void {
   if (agentIdOf(state) === '') return;
   checkpoint(effects, KEYS.agent, { type: 'AGENT', agentInfo: state.info, endpoint: state.config.endpoint });
+
+  const { newBootId: bootId } = state.config;
+  if (bootId !== null) checkpoint(effects, KEYS.boot, { type: 'BOOT', bootId });
 }
 
 /** Checkpoints a new or changed framework. */

@@ -51,6 +51,8 @@ export interface AgentConfig {
   readonly devices?: readonly Device[];
   /** Whether cgroups deny containers without an image the devices of others. */
   readonly deniesDevices?: boolean;
+  /** The id of this boot, if the machine has rebooted since the agent last registered; otherwise null. */
+  readonly newBootId?: string | null;
   /** Passed on to executors. */
   readonly httpCommandExecutor?: boolean;
   /** Whether new command tasks share one executor process, which the first release cannot recover. */
@@ -98,6 +100,7 @@ export const AGENT_DEFAULTS = {
   isolates: false,
   devices: [],
   deniesDevices: false,
+  newBootId: null,
   httpCommandExecutor: false,
   sharedCommandExecutor: true,
   executorRegistrationTimeoutMs: 60_000,

@@ -97,6 +97,6 @@ export function exitIfDone(state: AgentState, effects: Effects): void {
   if (state.phase !== 'TERMINATING' || state.exited) return;
   for (const framework of state.frameworks.values()) if (endsWithAgent(state, framework)) return;
   state.exited = true;
-  const { exitReason: reason, leavesCluster: forGood, keepsExecutors } = state;
-  effects.push({ type: 'Exit', reason, code: 0, forGood, keep: keepsExecutors ? waitingContainers(state) : [] });
+  const { exitReason: reason, exitCode: code = 0, leavesCluster: forGood, keepsExecutors } = state;
+  effects.push({ type: 'Exit', reason, code, forGood, keep: keepsExecutors ? waitingContainers(state) : [] });
 }

@@ -68,8 +68,12 @@ export function shutdownFrameworkAsked(
   else shutdownFramework(state, framework, effects);
 }
 
-/** The master shuts the agent down. */
+/**
+ * The master shuts the agent down. If that is its response to a registration, as after the agent was marked gone, the
+ * agent has failed to join. Its supervisor should then start it again, as a new agent.
+ */
 export function shutdownAsked(state: AgentState, message: MessageOf<'SHUTDOWN_AGENT'>, effects: Effects): void {
+  if (state.phase === 'DISCONNECTED') state.exitCode = 1;
   shutdownAgent(state, `requested by the master: ${message.message}`, true, effects);
 }
 

@@ -230,6 +230,8 @@ export interface AgentState {
   /** Records wait for space on the disk, or in a quota. */
   isCheckpointStalled?: boolean;
   exitReason: string;
+  /** Default: 0. */
+  exitCode?: number;
   /** The agent id will not be reused. */
   leavesCluster: boolean;
   /** The executors of checkpointing frameworks keep running after the exit. */

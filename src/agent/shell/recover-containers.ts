@@ -28,8 +28,10 @@ import { LEGACY_FILE, readLegacyFile } from './legacy-identity.js';
 export interface FormerRun {
   readonly store: CheckpointFiles;
   readonly recovered: RecoveredAgent;
-  /** Whether the machine was rebooted since. */
+  /** Whether the machine was rebooted since the agent last registered. */
   readonly rebooted: boolean;
+  /** The present boot. */
+  readonly bootId: string;
 }
 
 export interface FormerRunOptions extends Omit<CheckpointOptions, 'directory'> {
@@ -55,7 +57,7 @@ export async function openFormerRun(
     for (const error of [...all.errors, ...store.cutOff]) damage(error);
     const rebooted = all.bootId !== null && all.bootId !== bootId;
     const recovered = await withoutForeignRuns(store, all);
-    return { store, recovered: await noteBoot(store, recovered, bootId), rebooted };
+    return { store, recovered: await noteBoot(store, recovered, bootId), rebooted, bootId };
   } catch (error) {
     await store.close();
     throw error;
@@ -99,14 +101,19 @@ async function withoutForeignRuns(store: CheckpointFiles, recovered: RecoveredAg
   return withoutRun(recovered);
 }
 
-/** After a reboot no process of the former run exists, even if its pid does. */
+/**
+ * After a reboot no process of the former run exists, even if its pid does. An agent with an id records the new boot
+ * only when it has registered (`checkpointAgent`), so that it can still change its settings after a failed start.
+ */
 async function noteBoot(store: CheckpointFiles, recovered: RecoveredAgent, bootId: string): Promise<RecoveredAgent> {
   if (recovered.bootId === bootId) return recovered;
   const boot: CheckpointWrite = { key: KEYS.boot, record: { type: 'BOOT', bootId } };
   const executors = recovered.frameworks.flatMap((framework) => framework.executors);
   const forget = executors.map(({ containerId }) => ({ key: processKey(containerId), record: null }));
-  // On a full disk, the agent starts and removes old sandboxes. It stores the record before it registers.
-  await store.commit([boot, ...forget])?.catch((error: unknown) => {
+  const awaitsRegistration = recovered.bootId !== null && recovered.agentInfo !== null;
+
+  // On a full disk, the agent starts and removes old sandboxes. It stores the records before it registers.
+  await store.commit(awaitsRegistration ? forget : [boot, ...forget])?.catch((error: unknown) => {
     if (!isDiskFull(error)) throw error;
   });
   const frameworks = recovered.frameworks.map((framework) => ({

@@ -166,7 +166,8 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   const listener = await openListener(options, former, handlers, onFault);
   const clock = createRealClock();
   const deniesDevices = cgroups?.filtersDevices ?? false;
-  const config = { ...configOf(options, listener.port, workDir.path, clock.nowMs()), deniesDevices };
+  const newBootId = former.rebooted ? former.bootId : null;
+  const config = { ...configOf(options, listener.port, workDir.path, clock.nowMs()), deniesDevices, newBootId };
   const recovered = recoverAgent(config, former, cgroups, hosts, options);
   const { state, leftovers } = await recovered.catch(async (error: unknown) => {
     await listener.close('the agent failed to start');

@@ -88,6 +88,17 @@ test('[C33] an idle agent exits at once, without further effects', () => {
   assert.deepEqual(agent.take(), []);
 });
 
+test('an agent whose registration is refused exits as failed, so that its supervisor starts it as a new one', () => {
+  const agent = new Harness();
+  agent.event({ type: 'MasterDetected', at: agent.nowMs, master: 'm:1' });
+  agent.advance(2_000, 'register');
+  agent.openMaster();
+  agent.fromMaster({ type: 'SHUTDOWN_AGENT', message: 'Agent has been marked gone' });
+
+  const [exit] = only(agent.take(), 'Exit');
+  assert.deepEqual([exit.code, exit.forGood], [1, true]);
+});
+
 test('[C8] with unregister the agent notifies the master before it exits', () => {
   const agent = Harness.registered();
   agent.event({ type: 'ShutdownRequested', at: agent.nowMs, unregister: true });

@@ -8,6 +8,7 @@ import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import { environmentOf, listProcesses, readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
+import { freePorts } from '../../platform/ha/server-process.js';
 import { waitFor } from '../../wait.js';
 import { defaultExecutorOf, startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
@@ -225,6 +226,22 @@ test('[C65] after a reboot executors are not recovered; the agent keeps its id',
   const text = 'Abnormal executor termination: unknown container';
   assert.deepEqual([state, reason, message], ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED', text]);
   await waitFor('the executor to end', ended(pid));
+});
+
+test('a start that fails after a reboot does not use up the change of settings', async () => {
+  const { agent, restart } = await startWork('corrected');
+  const { id } = await stateOf(agent);
+  await agent.close('leave');
+
+  const lonely = await restart({ bootId: 'another', master: `127.0.0.1:${(await freePorts(1))[0]}` });
+  await lonely.close('leave');
+
+  const moved = await restart({ bootId: 'another', advertise: { hostname: 'moved' } });
+  await waitFor('its registration', async () => (await figure(moved, 'registered')) === 1);
+  assert.equal((await stateOf(moved)).id, id);
+  await moved.close('leave');
+
+  await assert.rejects(restart({ bootId: 'another', advertise: { hostname: 'again' } }), /restore the former settings/);
 });
 
 test('[C62] executors of frameworks without checkpointing exit with their agent', async () => {
