@@ -1,12 +1,13 @@
 /**
  * Accounts for the uids of `--task-users`, since initdb, ssh and others fail if getpwuid(3) finds none. They are drop-in
  * records of nss-systemd(8), which needs no running systemd. They stay until a reboot, as tasks outlive their agent.
- * Without nss-systemd, each task gets its own view of /etc/passwd and /etc/group, in a mount namespace.
+ * Where that fails, each task gets its own view of /etc/passwd and /etc/group, in a mount namespace.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import { taskLoginOf } from '../../base/own-user.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { writeAccountFiles } from '../../containers/launch/account-files.js';
@@ -53,12 +54,32 @@ function hasName(user: User): boolean {
   );
 }
 
+/**
+ * The user or group that has this id on the machine or in its directory service, other than a task user; null if there
+ * is none. Throws MeteError if the lookup hangs.
+ */
+export function ownerOfId(id: number): string | null {
+  for (const database of ['passwd', 'group']) {
+    const options = { encoding: 'utf8', env: { PATH: process.env['PATH'] }, timeout: LOOKUP_TIMEOUT_MS } as const;
+    const { status, signal, stdout } = spawnSync('getent', [database, String(id)], options);
+    if (signal !== null) {
+      const hint = `check the directory service with getent ${database} ${id}`;
+      throw new MeteError('NOT_AVAILABLE', { field: 'uid', value: id, reason: 'its lookup has timed out', hint });
+    }
+
+    const [name = ''] = status === 0 ? stdout.split(':') : [];
+    if (name !== '' && name !== taskLoginOf(id)) return `${database === 'passwd' ? 'user' : 'group'} ${name}`;
+  }
+  return null;
+}
+
+type Method = 'records' | 'files' | 'none';
+
 export class TaskAccounts {
-  private readonly published = new Set<number>();
+  /** By uid: how its tasks find their account. */
+  private readonly methods = new Map<number, Method>();
   /** By uid: the machine's files when they were copied. */
   private readonly copied = new Map<number, string>();
-  /** What works on this machine; null until the first user has shown it. */
-  private method: 'records' | 'files' | 'none' | null = null;
   private hasWarned = false;
 
   constructor(
@@ -69,9 +90,8 @@ export class TaskAccounts {
   /** Returns the user for launches. Never throws: most tasks need no account. After a failure, the next call retries. */
   publish(user: User): User {
     try {
-      if (!this.published.has(user.uid)) this.addAccount(user.uid);
-      this.method ??= this.chooseMethod(user);
-      return this.method === 'files' ? this.withFiles(user) : user;
+      if (!this.methods.has(user.uid)) this.methods.set(user.uid, this.addAccount(user));
+      return this.methods.get(user.uid) === 'files' ? this.withFiles(user) : user;
     } catch (error) {
       this.warn(user.uid, { error: (error as Error).message });
       return user;
@@ -83,28 +103,30 @@ export class TaskAccounts {
     return join(this.workDir, 'homes', taskLoginOf(uid));
   }
 
-  private addAccount(uid: number): void {
+  private addAccount(user: User): Method {
+    const { uid } = user;
     const home = this.homeOf(uid);
-    writeRecords(uid, home);
-
     ensureDirectory(dirname(home), 0o755);
     ensureDirectory(home, 0o700);
     chownSync(home, uid, uid);
-    this.published.add(uid);
-  }
 
-  private chooseMethod(user: User): TaskAccounts['method'] {
-    if (hasName(user)) return 'records';
+    let hint = USE_RECORDS;
+    try {
+      writeRecords(uid, home);
+      if (hasName(user)) return 'records';
+    } catch (error) {
+      hint = `make ${RECORDS} writable (${errorMessage(error)})`;
+    }
 
     // A task in a namespace would miss later mounts, and keep using a disk that was unmounted.
     if (!SHARED_ROOT.test(readMountInfo())) {
-      this.warn(user.uid, { hint: `${USE_RECORDS}; or run mount --make-rshared /, and restart the agent` });
+      this.warn(user.uid, { hint: `${hint}; or run mount --make-rshared /, and restart the agent` });
       return 'none';
     }
 
     if (hasName(this.withFiles(user))) return 'files';
 
-    this.warn(user.uid, { hint: USE_RECORDS });
+    this.warn(user.uid, { hint });
     return 'none';
   }
 

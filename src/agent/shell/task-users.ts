@@ -7,11 +7,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { taskLoginOf } from '../../base/own-user.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { addUsers, type User } from '../../containers/launch/users.js';
 import { TASK_USER } from '../core/task-users.js';
-import { TaskAccounts } from './task-accounts.js';
+import { ownerOfId, TaskAccounts } from './task-accounts.js';
 import type { WorkDir } from './work-dir.js';
 
 export interface UidRange {
@@ -41,22 +42,37 @@ function refuse(name: string, reason: string, hint: string): MeteError {
 export class TaskUsers {
   private readonly uids: Map<string, number>;
   private readonly taken: Set<number>;
+  /** The uids that this process has looked up, and found to belong to no other account. */
+  private readonly checked = new Set<number>();
 
   constructor(
     private readonly path: string,
     /** Null: names keep their uids, for tasks that still run, but new ones get none. */
     private readonly range: UidRange | null,
+    private readonly ownerOf: (id: number) => string | null = ownerOfId,
   ) {
     this.uids = readAssignments(path);
     this.taken = new Set(this.uids.values());
   }
 
-  /** The user of this name; null for other names than those of task users. Throws MeteError if all uids are taken. */
+  /** The user of this name; null for other names than those of task users. Throws MeteError if it can have no uid. */
   readonly find = (name: string): User | null => {
     if (!name.startsWith(`${TASK_USER}/`)) return null;
     const uid = this.uids.get(name) ?? this.assign(name);
+    if (!this.checked.has(uid)) this.check(name, uid);
+
     return { name, login: taskLoginOf(uid), uid, gid: uid, groups: [uid], home: '/' };
   };
+
+  /** The machine may have got an account with this uid since it was assigned. A hanging lookup stops no work. */
+  private check(name: string, uid: number): void {
+    const owner = orElse(() => this.ownerOf(uid), null);
+    if (owner !== null) {
+      const hint = `remove it from ${this.path} and restart the agent; then chown its volumes to its new uid`;
+      throw refuse(name, `its uid ${uid} belongs to the ${owner}`, hint);
+    }
+    this.checked.add(uid);
+  }
 
   private assign(name: string): number {
     if (this.range === null) throw refuse(name, 'this agent has no users for principals or roles', 'set --task-users');
@@ -66,12 +82,18 @@ export class TaskUsers {
     for (let i = 0; i < count; i++) {
       const uid = first + ((start + i) % count);
       if (this.taken.has(uid)) continue;
+      if (this.ownerOf(uid) !== null) {
+        this.taken.add(uid);
+        continue;
+      }
+
       this.store(new Map([...this.uids, [name, uid]]));
       this.uids.set(name, uid);
       this.taken.add(uid);
+      this.checked.add(uid);
       return uid;
     }
-    const reason = `each of the ${count} users of --task-users belongs to another principal or role`;
+    const reason = `each of the ${count} users of --task-users belongs to another principal, role or account`;
     throw refuse(name, reason, 'extend the range of --task-users');
   }
 

@@ -49,6 +49,9 @@ export function loginVariables(user: User | null, sandbox: string): Record<strin
   const variables: Record<string, string> = login === '' ? {} : { USER: login, LOGNAME: login };
   variables['HOME'] = hasUsableHome(account) ? home : sandbox;
 
+  // Without SHELL, bash and tmux take the shell of the account. That of a task user permits no login either.
+  if (account.lacksShell === true || account.login !== undefined) variables['SHELL'] = '/bin/sh';
+
   for (const inherited of INHERITED) {
     const value = process.env[inherited];
     if (value !== undefined) variables[inherited] = value;

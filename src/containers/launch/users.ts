@@ -14,6 +14,8 @@ export interface User {
   readonly gid: number;
   readonly groups: readonly number[];
   readonly home: string;
+  /** Set if the shell of the account refuses to run commands, as `nologin` does. */
+  readonly lacksShell?: true;
   /** Only for task users: the name that programs see. It grants nothing; ACLs apply to `name`. */
   readonly login?: string;
   /** If the machine cannot look `login` up: a directory with its account files (account-files.ts). */
@@ -26,11 +28,15 @@ function unknownUser(name: string): MeteError {
 
 type Account = Omit<User, 'groups'>;
 
+function shellFacts(shell = ''): Pick<User, 'lacksShell'> {
+  return /\/(?:nologin|false)\s*$/.test(shell) ? { lacksShell: true } : {};
+}
+
 /** The accounts of /etc/passwd. */
 function* accounts(): Generator<Account> {
   for (const line of readOrEmpty('/etc/passwd', 'utf8').split('\n')) {
-    const [name = '', , uid, gid, , home = '/'] = line.split(':');
-    if (uid !== undefined) yield { name, uid: Number(uid), gid: Number(gid), home };
+    const [name = '', , uid, gid, , home = '/', shell] = line.split(':');
+    if (uid !== undefined) yield { name, uid: Number(uid), gid: Number(gid), home, ...shellFacts(shell) };
   }
 }
 
@@ -55,8 +61,8 @@ function runId(flag: string, name: string): number[] {
 function fromDirectoryService(name: string): Account {
   const uid = runId('-u', name)[0]!;
   const entry = spawnSync('getent', ['passwd', '--', name], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
-  const [, , , gid, , home = '/'] = entry.status === 0 ? entry.stdout.split(':') : [];
-  return { name, uid, gid: gid === undefined ? runId('-g', name)[0]! : Number(gid), home };
+  const [, , , gid, , home = '/', shell] = entry.status === 0 ? entry.stdout.split(':') : [];
+  return { name, uid, gid: gid === undefined ? runId('-g', name)[0]! : Number(gid), home, ...shellFacts(shell) };
 }
 
 /** Cache time for the groups of a user. */

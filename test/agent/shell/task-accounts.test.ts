@@ -7,7 +7,7 @@ import { specifierOf, textArguments } from '../../base/child-program.js';
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'it needs root, to make namespaces';
 
 const MACHINE = `mount -t tmpfs none /run && mkdir -m 755 /run/disk && echo 'passwd: files' > /run/nss && chmod 644 /run/nss &&
-  mount --bind /run/nss /etc/nsswitch.conf && mount --make-r$0 / && exec "$@"`;
+  mount --bind /run/nss /etc/nsswitch.conf && mount --make-r$0 / && eval "$PREPARE" && exec "$@"`;
 
 /** Mounts a disk while a task runs. Prints warnings, and the name and the files that the task sees. */
 const AGENT = `import { execSync, spawn } from 'node:child_process';
@@ -25,9 +25,9 @@ const AGENT = `import { execSync, spawn } from 'node:child_process';
     task.stdin.end();
   });`;
 
-function outputWith(propagation: 'shared' | 'private'): string {
+function outputWith(propagation: 'shared' | 'private', prepare = ''): string {
   const args = ['--mount', 'sh', '-c', MACHINE, propagation, process.execPath, ...textArguments(AGENT)];
-  return execFileSync('unshare', args, { encoding: 'utf8' });
+  return execFileSync('unshare', args, { encoding: 'utf8', env: { ...process.env, PREPARE: prepare } });
 }
 
 test('with a shared root, a task has a name and sees later mounts', { skip }, () => {
@@ -36,4 +36,10 @@ test('with a shared root, a task has a name and sees later mounts', { skip }, ()
 
 test('with a private root, a task sees later mounts, and a warning says how to give it a name', { skip }, () => {
   assert.match(outputWith('private'), /libnss-systemd.*--make-rshared.*\nnameless\nlate\n$/);
+});
+
+test('a task has a name if its account cannot be written to /run', { skip }, () => {
+  const readOnly = 'mkdir /run/userdb && mount -t tmpfs -o ro none /run/userdb';
+
+  assert.equal(outputWith('shared', readOnly), 'mete-task-60575\nlate\n');
 });

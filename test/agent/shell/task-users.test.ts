@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { ownerOfId } from '../../../src/agent/shell/task-accounts.js';
 import { TaskUsers } from '../../../src/agent/shell/task-users.js';
 
 function fileFor(t: TestContext): string {
@@ -69,4 +70,15 @@ test('a corrupted file is an error', (t) => {
     writeFileSync(path, bad);
     assert.throws(() => new TaskUsers(path, RANGE), /CHECKPOINT_CORRUPT|corrupted/, bad);
   }
+});
+
+test('a uid that the machine knows is skipped, and refused if it was assigned before', (t) => {
+  const path = fileFor(t);
+  const range = { first: 60578, last: 60580 };
+  const users = new TaskUsers(path, range, (id) => (id === 60579 ? null : 'user anna'));
+  assert.equal(uidOf(users, 'a'), 60579);
+  assert.throws(() => uidOf(users, 'b'), /belongs to another principal, role or account/);
+
+  assert.throws(() => uidOf(new TaskUsers(path, range, () => 'user ben'), 'a'), /uid 60579 belongs to the user ben/);
+  assert.deepEqual([ownerOfId(0), ownerOfId(60579)], ['user root', null]);
 });

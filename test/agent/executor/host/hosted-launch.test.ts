@@ -36,3 +36,13 @@ test('the sandbox is the home directory of a user who cannot write to another on
   for (const home of ['/', '', '/nonexistent', '/usr', '/dev/null']) assert.equal(homeOf({ home }), '/sandbox', home);
   assert.equal(homeOf({ home: '/usr', uid: 0 }), '/usr');
 });
+
+test('a user without a login shell gets a working SHELL; others keep that of their account', () => {
+  const shellOf = (user: object) => loginVariables({ ...USER, ...user }, '/sandbox')['SHELL'];
+
+  assert.deepEqual([{ login: 'mete-task-60578' }, { lacksShell: true }, {}].map(shellOf), [
+    '/bin/sh',
+    '/bin/sh',
+    undefined,
+  ]);
+});
