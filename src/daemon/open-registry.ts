@@ -78,7 +78,7 @@ async function backendOf(
     const { lmdbPlaces, openLmdbBackend } = await import('../platform/storage/lmdb-backend.js');
     return openLmdbBackend({ ...lmdbPlaces(workDir!), warn: (text) => log('warn', text) });
   }
-  if (opened !== null && zk !== undefined) return registryOfElection(opened, zk);
+  if (opened !== null && zk !== undefined) return registryOfElection(opened, zk, log);
   const where = zk === undefined ? '' : printEnsembleUrl(zk);
   const reason = 'no election was opened';
   const hint = 'this is a bug in mete; report it';

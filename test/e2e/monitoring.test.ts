@@ -120,7 +120,8 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
   await fires('MetePrincipalBudgetFilling', 'principal="alice"');
   assert.match(await read(`${leader.url}/jobs/checkout`), /"failing":\{"restarts":\d+\}/);
 
-  const { panels } = JSON.parse(example('dashboard.json')) as { panels: { targets: { expr: string }[] }[] };
+  const { panels } = JSON.parse(example('dashboard.json'));
+  for (const { fieldConfig } of panels) assert.ok(Array.isArray(fieldConfig.overrides), "Grafana's schema requires it");
   for (const { expr } of panels.flatMap((panel) => panel.targets)) await waitFor(expr, () => has(expr));
   for (const { url } of [leader, agent])
     execFileSync('promtool', ['check', 'metrics'], { input: await read(`${url}/metrics`) });

@@ -7,9 +7,6 @@ import { MeteError } from '../../base/errors.js';
 import { type EnsembleServer, printServer } from '../../base/ensemble-url.js';
 import { type Masters, parseMasters } from '../../framework/driver/shell/master-source.js';
 
-/** The timeout for a master that accepts connections, or an election, if --connect-timeout is unset. */
-export const DEFAULT_CONNECT_MS = 10_000;
-
 /** How long refused connections are retried: a master serves about one second after its start. */
 const RETRY_MS = 3_000;
 const PAUSE_MS = 100;

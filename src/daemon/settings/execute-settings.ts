@@ -37,7 +37,7 @@ export const EXECUTE_SETTINGS = {
   ...CLIENT_ACCESS,
   connectTimeoutMs: optional(
     duration({ min: 1 }),
-    'timeout for the connection to the master; default: 10 s, or 3 s if connections are refused',
+    'timeout for the connection to the master; default: 10 s, 30 s with several masters, or 3 s if connections are refused',
   ),
   ...TRANSPORT_SETTINGS,
   ...LOG_SETTINGS,

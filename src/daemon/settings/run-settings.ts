@@ -47,7 +47,7 @@ export const RUN_SETTINGS = {
   taskDurationMs: optional(duration({ min: 1 }), 'the same, and the master plans with it; --duration sets it, too'),
   connectTimeoutMs: optional(
     duration({ min: 1 }),
-    'timeout for the connection to the master; default: 10 s, or 3 s if connections are refused',
+    'timeout for the connection to the master; default: 10 s, 30 s with several masters, or 3 s if connections are refused',
   ),
   reconnectTimeoutMs: setting(
     duration({ min: 1 }),

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { Interface } from 'node:readline';
 import { invalid, MeteError } from '../../base/errors.js';
 import { startTimer } from '../../base/long-timer.js';
-import type { Masters } from '../../framework/driver/shell/master-source.js';
+import { defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
 import { noMasterError } from '../../framework/task/shell/execute-errors.js';
 import type { SharedFiles } from '../../framework/task/shell/file-server.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
@@ -23,7 +23,6 @@ import { closed, warnOnce } from './leases/role-framework.js';
 import { checkPaths, COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
 import { encodeValue } from '../../framework/modules/worker/values.js';
 
-export const CONNECT_MS = 10_000;
 /** The batches of a `map` while it has no lease, and how many more there may be for each lease. */
 const SPARE_BATCHES = 4;
 const HELD_BATCHES = 4;
@@ -108,8 +107,8 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   }
 
   private async openRole(role: string): Promise<RoleClient> {
-    const { connectTimeoutMs = CONNECT_MS, onLog = warnOnce() } = this.options;
     const masters = this.host.connection.masters as Masters;
+    const { connectTimeoutMs = defaultConnectMs(masters), onLog = warnOnce() } = this.options;
     let cause: string | undefined;
     let fail!: (error: MeteError) => void;
     const failed = new Promise<never>((_done, reject) => (fail = reject));

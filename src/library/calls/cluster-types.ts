@@ -12,7 +12,7 @@ export interface ConnectOptions {
   /** Certificates for the cluster; absent: clear text, unless its address has `https://`. */
   readonly tls?: TlsFiles;
   readonly credential?: { readonly principal: string; readonly secret: string };
-  /** How long `connect` waits for a master; default 10,000. */
+  /** How long `connect` waits for a master; default 10,000, or 30,000 with several masters. */
   readonly connectTimeoutMs?: number;
   /** The host and port at which agents reach this process; default: the route to the master, and any free port. */
   readonly advertisedHost?: string;

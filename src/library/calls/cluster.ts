@@ -1,11 +1,11 @@
 /** The client of a cluster: functions and commands of a program run on agents. */
 import { defined } from '../../base/defined.js';
 import type { PrincipalSecret } from '../../platform/settings/credentials.js';
-import { createMasterSource, type Masters } from '../../framework/driver/shell/master-source.js';
+import { createMasterSource, defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';
 import type { Tls } from '../../platform/tls/tls.js';
 import type { CallCode } from './call.js';
-import { CallClient, type CallHost, CONNECT_MS } from './call-client.js';
+import { CallClient, type CallHost } from './call-client.js';
 import { CallFiles } from './call-files.js';
 import { checkNames } from '../check-options.js';
 import { REAL_CLOCK } from './clock.js';
@@ -114,7 +114,7 @@ export class ClusterClient implements Cluster {
     this.calls.checkOpen();
     this.checkTimers();
     const { masters, tls, credential } = this.place;
-    const { connectTimeoutMs = CONNECT_MS, onLog, role } = this.options;
+    const { connectTimeoutMs = defaultConnectMs(masters), onLog, role } = this.options;
     const client = { masters, connectTimeoutMs, ...defined({ tls, credential }), onLog: onLog ?? warnOnce() };
     const stop = new AbortController();
     const ignoreSignal = signal && onAbort(signal, () => stop.abort(signal.reason));

@@ -9,6 +9,7 @@
 import type { Etcd3, IKeyValue, ILeaseKeepAliveResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
 import { printServer } from '../../base/ensemble-url.js';
+import { errorMessage } from '../../base/errors.js';
 import { startInterval } from '../../base/long-timer.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
@@ -132,7 +133,7 @@ export class EtcdElection implements Election {
         // The write may have succeeded although its response was lost. Revoke its lease before the next attempt, so
         // that there is only one entry.
         if (id !== null) await revoke(this.client, id, Infinity).catch(() => undefined);
-        if (error.code === 'LIMIT_EXCEEDED') await this.reclaimWithoutLeader().catch(() => undefined);
+        if (error.code === 'LIMIT_EXCEEDED') await this.reclaimWithoutLeader();
         await sleep(backoff.next());
       }
     }
@@ -140,7 +141,11 @@ export class EtcdElection implements Election {
 
   /** A full etcd grants no lease. If there is a leader, it reclaims the space. */
   private async reclaimWithoutLeader(): Promise<void> {
-    if ((await this.readFirstEntry()) === undefined) await reclaimSpace(this.client, this.prefix);
+    try {
+      if ((await this.readFirstEntry()) === undefined) await reclaimSpace(this.client, this.prefix);
+    } catch (error) {
+      this.options.log('warn', 'failed to free space in etcd', { error: errorMessage(error) });
+    }
   }
 }
 

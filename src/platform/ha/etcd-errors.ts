@@ -12,6 +12,10 @@ const STALE_TOKEN = /invalid auth token|revision of auth store is old|revision i
 /** Since 3.6 its code is that of permanent errors, FailedPrecondition. Another server can take the call. */
 const LEARNER = 'rpc not supported for learner';
 
+export function isCompacted(error: unknown): boolean {
+  return errorMessage(error).includes('required revision has been compacted');
+}
+
 /** Whether authenticating again can help. */
 export function isStaleToken(error: unknown): boolean {
   return error instanceof Error && STALE_TOKEN.test(error.message);

@@ -4,11 +4,12 @@
  *
  * etcd keeps the history of all changes until it is compacted. Unless etcd compacts by itself
  * (`--auto-compaction-retention`), the history of a registry would fill the database. So the writer of the registry
- * compacts revisions older than some minutes, as the API servers of Kubernetes do.
+ * compacts revisions older than some minutes, as the API servers of Kubernetes do. With authentication, etcd 3.6
+ * permits that only to its root.
  */
 import { MeteError } from '../../base/errors.js';
 import type { EtcdCall, EtcdClient } from './etcd-client.js';
-import { etcdError } from './etcd-errors.js';
+import { etcdError, isCompacted } from './etcd-errors.js';
 import { readQuotaBytes, reclaimSpace } from './etcd-space.js';
 import { type CellStore, LogRegistry, type LogRegistryOptions } from './log-registry.js';
 
@@ -56,19 +57,21 @@ export function createEtcdRegistry(client: EtcdClient, options: EtcdRegistryOpti
       const keys = names.map((name) => root + name);
       await Promise.all(keys.map((key) => request((api) => api.delete().key(key).exec())));
     },
-    async capacityBytes() {
-      const quota = await readQuotaBytes(client);
-      return quota === null ? null : Math.floor(quota * SHARE_OF_QUOTA);
-    },
+    capacityBytes: async () => Math.floor((await readQuotaBytes(client)) * SHARE_OF_QUOTA),
     reclaim: () => reclaimSpace(client, head),
-    compactHistory: createHistoryCompactor(client, head, options.historyMs ?? HISTORY_MS),
+    compactHistory: createHistoryCompactor(client, location, head, options.historyMs ?? HISTORY_MS),
     close: () => Promise.resolve(options.ownsClient === true ? client.close() : undefined),
   };
   return new LogRegistry(store, options);
 }
 
 /** Compacts up to the latest revision that is older than `historyMs`. */
-function createHistoryCompactor(client: EtcdClient, key: string, historyMs: number): () => Promise<void> {
+function createHistoryCompactor(
+  client: EtcdClient,
+  location: string,
+  key: string,
+  historyMs: number,
+): () => Promise<void> {
   const seen: { readonly revision: number; readonly atMs: number }[] = [];
   return async () => {
     const nowMs = performance.now();
@@ -78,7 +81,19 @@ function createHistoryCompactor(client: EtcdClient, key: string, historyMs: numb
     const last = old.at(-1);
     if (last === undefined) return;
     seen.splice(0, old.length);
-    await client.call((api) => api.kv.compact({ revision: last.revision }));
+
+    try {
+      // The read fails if etcd has compacted the revision by itself.
+      await client.call((api) => api.get(key).revision(last.revision).exec());
+      await client.call((api) => api.kv.compact({ revision: last.revision }));
+    } catch (cause) {
+      if (isCompacted(cause)) return;
+      if (etcdError('registry', location, cause).code !== 'FORBIDDEN') throw cause;
+
+      const reason = 'only the user root may compact its history, which grows until etcd is full';
+      const hint = 'start etcd with --auto-compaction-retention=1m';
+      throw new MeteError('FORBIDDEN', { field: 'registry', value: location, reason, hint, cause });
+    }
   };
 }
 

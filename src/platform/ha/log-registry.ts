@@ -21,7 +21,8 @@
  * the write is retried until there is space.
  */
 import { randomUUID } from 'node:crypto';
-import { MeteError } from '../../base/errors.js';
+import type { LogFunction } from '../../base/core.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import {
   applyWrites,
   type RegistryBackend,
@@ -56,8 +57,8 @@ export interface CellStore {
   remove(names: readonly string[]): Promise<void>;
   /** Called after removals: compacts the history of former cells, if the store keeps one. */
   compactHistory?(): Promise<void>;
-  /** The size of a registry for which the store has room; null: unknown. */
-  capacityBytes?(): Promise<number | null>;
+  /** The size of a registry for which the store has room. */
+  capacityBytes?(): Promise<number>;
   /** Called while the store is full: frees the space of former cells. */
   reclaim?(): Promise<void>;
   close(): Promise<void>;
@@ -88,6 +89,8 @@ export interface LogRegistryOptions {
   readonly path: string;
   /** Name for error messages; default: the path. */
   readonly location?: string;
+  /** Reports failures of work in the background. Writes go on after those. */
+  readonly log?: LogFunction;
   readonly reached?: (step: LogStep) => void;
   /** Minimum size of the log, in bytes and in writes, before a snapshot is written. */
   readonly compactAtBytes?: number;
@@ -142,6 +145,8 @@ export class LogRegistry implements RegistryBackend {
   private readonly retryErrors = new Map<symbol, MeteError>();
   /** The calls that have found the store full, and have not succeeded since. */
   private readonly blocked = new Set<symbol>();
+  /** The last error of each step in the background. */
+  private readonly warnings = new Map<string, string>();
 
   constructor(
     private readonly store: CellStore,
@@ -159,7 +164,8 @@ export class LogRegistry implements RegistryBackend {
   }
 
   async capacityBytes(): Promise<number | null> {
-    return (await this.store.capacityBytes?.()) ?? null;
+    const warn = this.warnOf('the capacity of the registry is unknown, so jobs may fill it');
+    return (await this.store.capacityBytes?.().catch(warn)) ?? null;
   }
 
   load(): Promise<RegistryImage | null> {
@@ -215,8 +221,7 @@ export class LogRegistry implements RegistryBackend {
         this.retryErrors.set(call, error as MeteError);
         if (code === 'LIMIT_EXCEEDED') {
           this.blocked.add(call);
-          // If it fails, the error's hint names the manual fix.
-          await this.store.reclaim?.().catch(() => undefined);
+          await this.store.reclaim?.().catch(this.warnOf('failed to free space for the registry'));
         }
         await sleep(code === 'UNREACHABLE' ? PAUSE_MS : FULL_PAUSE_MS);
       }
@@ -224,6 +229,15 @@ export class LogRegistry implements RegistryBackend {
       this.retryErrors.delete(call);
       this.blocked.delete(call);
     }
+  }
+
+  /** Returns a function that logs an error, unless the same step has last failed with the same one. */
+  private warnOf(text: string): (error: unknown) => undefined {
+    return (cause) => {
+      const error = errorMessage(cause);
+      if (!this.isClosed && this.warnings.get(text) !== error) this.options.log?.('warn', text, { error });
+      this.warnings.set(text, error);
+    };
   }
 
   /** Serializes operations. */
@@ -389,7 +403,7 @@ export class LogRegistry implements RegistryBackend {
     const appends = isOwn && !isLarge && this.snapshotBytes > PART_BYTES && this.appended.parts < MAX_APPENDED_PARTS;
     this.compacting = this.compact(version, appends ? snapshot : null)
       // The log is still complete; the next write tries again.
-      .catch(() => undefined)
+      .catch(this.warnOf('failed to compact the registry'))
       .finally(() => (this.compacting = null));
   }
 
@@ -425,7 +439,7 @@ export class LogRegistry implements RegistryBackend {
 
   private removeLater(version: number): void {
     this.compacting ??= this.remove(version)
-      .catch(() => undefined)
+      .catch(this.warnOf('failed to compact the registry'))
       .finally(() => (this.compacting = null));
   }
 

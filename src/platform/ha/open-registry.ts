@@ -1,4 +1,5 @@
 /** Opens the registry of a URL, with its own session or that of an election. */
+import type { LogFunction } from '../../base/core.js';
 import { type EnsembleUrl, printEnsembleUrl } from '../../base/ensemble-url.js';
 import type { RegistryBackend } from '../../base/registry-backend.js';
 import type { LogRegistry } from './log-registry.js';
@@ -6,8 +7,12 @@ import type { OpenElection } from './open-election.js';
 import type { SessionOptions } from './zookeeper-api.js';
 
 /** The registry in the store of the leader election. A master whose session has expired cannot write to it. */
-export async function registryOfElection(opened: OpenElection, url: EnsembleUrl): Promise<RegistryBackend> {
-  const where = { path: url.path, location: printEnsembleUrl(url) };
+export async function registryOfElection(
+  opened: OpenElection,
+  url: EnsembleUrl,
+  log: LogFunction,
+): Promise<RegistryBackend> {
+  const where = { path: url.path, location: printEnsembleUrl(url), log };
   if (opened.scheme === 'zk') {
     const { createZooKeeperRegistry } = await import('./zookeeper-registry.js');
     return createZooKeeperRegistry(opened.election.session, where);

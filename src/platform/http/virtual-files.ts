@@ -101,11 +101,11 @@ interface Entered {
 
 /** Checks the location after opening, too, because a task could replace the path by a symlink after `resolve`. */
 async function openIn(view: FolderView, places: readonly string[], wanted: string): Promise<Entered> {
-  const found = await view.resolve(wanted).catch(() => notFound());
+  const found = await view.resolve(wanted).catch(refuse);
   if (!isWithin(found, places)) outside();
 
   const stored = await view.locate(found);
-  const file = await open(pathOf(stored), FLAGS).catch(() => notFound());
+  const file = await open(pathOf(stored), FLAGS).catch(refuse);
   const real = pathOfOpenFile(file.fd, stored);
   const place = await readlink(pathOf(real), 'buffer').then(nameOf, () => stored);
   if (place === stored || isWithin(place, places)) return { file, real, found, view, places };
@@ -120,7 +120,7 @@ export function createFiles(roots: Roots): VirtualFiles {
     const clean = cleanPath(path);
     const [virtual, real] = roots.find(clean) ?? notFound();
     await roots.probe?.(real).catch(unavailable);
-    const root = await realpath(real).catch(() => notFound());
+    const root = await realpath(real).catch(refuse);
     const linked = [...(roots.linkedFrom?.(real) ?? [])].map((place) => realpath(place).catch(() => root));
     const places = [root, ...(await Promise.all(linked))];
     const wanted = await withNames(root, clean.slice(virtual.length));
@@ -191,7 +191,9 @@ export function createFiles(roots: Roots): VirtualFiles {
 }
 
 async function namesIn(directory: string): Promise<string[]> {
-  return (await readdir(pathOf(directory), 'buffer').catch(() => [])).map(nameOf);
+  return (
+    await readdir(pathOf(directory), 'buffer').catch((error: Error) => (isFault(error) ? unavailable(error) : []))
+  ).map(nameOf);
 }
 
 /** The path of a file below a directory. A name that is not UTF-8 is also found as a terminal shows it. */
@@ -215,6 +217,15 @@ function outside(): never {
 
 function unavailable({ message }: Error): never {
   throw new FileRefusal(503, `Cannot read the file: ${message}.\n`);
+}
+
+/** Whether the disk or this process has failed, so that the error says nothing about the file. */
+function isFault(error: Error): boolean {
+  return ['EIO', 'EMFILE', 'ENFILE', 'ENOMEM'].includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
+function refuse(error: Error): never {
+  return isFault(error) ? unavailable(error) : notFound();
 }
 
 function notFound(): never {

@@ -13,10 +13,13 @@ import { chmodSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
 import { flushPath, replaceFile } from '../../base/replace-file.js';
+import { MIB } from '../../base/size.js';
 import { conflict } from '../../protocol/stored/registry-conflict.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
+import { diskSpace } from '../system/disk-space.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { readLmdb } from './lmdb-pages.js';
 import { lockProcess, type ProcessLock } from './process-lock.js';
@@ -220,11 +223,22 @@ const HINTS: Readonly<Record<string, string>> = {
   EEXIST: 'set another --work-dir',
 };
 
+/** LMDB reports a write for which only a part had room as an I/O error. */
+function lacksSpace(path: string): boolean {
+  const space = orElse(() => diskSpace(path), null);
+
+  return space !== null && space.totalBytes > 0 && space.freeBytes < MIB;
+}
+
 function unusable(path: string, cause: unknown): MeteError {
   const text = errorMessage(cause);
   const code = (cause as { code?: unknown } | null)?.code;
-  const known = /no space left/i.test(text) ? 'ENOSPC' : /permission denied/i.test(text) ? 'EACCES' : String(code);
-  const hint = HINTS[known] ?? 'check the disk for errors';
+  const known = /no space left|quota exceeded/i.test(text)
+    ? 'ENOSPC'
+    : /permission denied/i.test(text)
+      ? 'EACCES'
+      : String(code);
+  const hint = HINTS[known] ?? (lacksSpace(path) ? HINTS['ENOSPC']! : 'check the disk for errors');
   return new MeteError('REGISTRY_UNAVAILABLE', { field: 'registry', value: path, reason: text, hint, cause });
 }
 

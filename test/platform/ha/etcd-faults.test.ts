@@ -6,6 +6,7 @@ import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import { EtcdClient } from '../../../src/platform/ha/etcd-client.js';
 import { connectEtcd } from '../../../src/platform/ha/etcd-connection.js';
 import { EtcdElection } from '../../../src/platform/ha/etcd-election.js';
+import { etcd } from '../../../src/platform/ha/etcd-package.js';
 import { createEtcdRegistry } from '../../../src/platform/ha/etcd-registry.js';
 import { reclaimSpace } from '../../../src/platform/ha/etcd-space.js';
 import { watchPrefix } from '../../../src/platform/ha/etcd-watch.js';
@@ -214,6 +215,27 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       client.close();
       await server.close();
     }
+  });
+
+  test('the writer warns once if it may not compact the history', async (t) => {
+    const server = await startEtcd();
+    const client = clientAt(server.port);
+    t.after(() => client.close());
+    t.after(() => server.close());
+
+    // Like etcd 3.6 with authentication, for every user but root.
+    const kv = await client.call((api) => Promise.resolve(api.kv));
+    const denied = t.mock.method(kv, 'compact', () => Promise.reject(new etcd.EtcdPermissionDeniedError('denied')));
+
+    const warnings: unknown[] = [];
+    const log = (_level, _text, fields): void => void warnings.push(fields.error);
+    const registry = createEtcdRegistry(client, { path: '/mete', compactAtWrites: 1, historyMs: 0, log });
+    let version = 0;
+    while (denied.mock.callCount() < 3) version = await registry.commit(version, [['a', Uint8Array.of(version % 256)]]);
+
+    assert.equal(warnings.length, 1);
+    assert.match(String(warnings[0]), /--auto-compaction-retention=1m/);
+    await registry.close();
   });
 
   test('a watch continues after a reconnect, although the history was compacted', () =>

@@ -8,11 +8,10 @@ import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
 import { originIn } from '../../../framework/modules/shell/input-origin.js';
 import type { ModuleOutcome, ModuleStats } from '../../../framework/modules/shell/module-outcome.js';
-import type { Masters } from '../../../framework/driver/shell/master-source.js';
+import { defaultConnectMs, type Masters } from '../../../framework/driver/shell/master-source.js';
 import type { RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
 import { DRIVER_TOKEN_VARIABLE } from '../../../protocol/job-identity.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
-import { DEFAULT_CONNECT_MS } from '../reach-master.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { taskOfSettings } from './command-flags.js';
 
@@ -63,7 +62,7 @@ export function moduleOptions(
     credential: credentialOfClient(config, warn) ?? undefined,
     token: environment[DRIVER_TOKEN_VARIABLE],
     failoverTimeoutSeconds: config.failoverTimeoutMs / 1000,
-    masterTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+    masterTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
     reconnectTimeoutMs: config.reconnectTimeoutMs,
     sessionTimeoutMs: config.zkSessionTimeoutMs,
     advertisedHost: config.advertiseIp,

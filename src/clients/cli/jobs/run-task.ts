@@ -4,7 +4,7 @@ import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
-import { parseMasters } from '../../../framework/driver/shell/master-source.js';
+import { defaultConnectMs, parseMasters } from '../../../framework/driver/shell/master-source.js';
 import type { TaskTemplate } from '../../../framework/task/core/template.js';
 import { executeCommand, type ExecuteOptions } from '../../../framework/task/shell/execute.js';
 import { exitCodeOf, hasOwnExit, interruptionOf } from '../../../framework/task/shell/exit-code.js';
@@ -12,7 +12,7 @@ import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { clientLog } from '../client-log.js';
 import { onClosedOutput } from '../closed-output.js';
 import { type CommandContext, ExitCode } from '../context.js';
-import { DEFAULT_CONNECT_MS, reachMaster, withReachableMaster } from '../reach-master.js';
+import { reachMaster, withReachableMaster } from '../reach-master.js';
 import { withShortIds } from '../short-ids.js';
 import type { AgentAccess } from '../tasks/agent-files.js';
 import type { ServerSettings } from './detached/package.js';
@@ -103,7 +103,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
       name: config.name,
       task: { ...config.template, ...files?.fields },
       principal: config.principal,
-      connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+      connectTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
       transport: config.transport,
       ...(credential === null ? {} : { credential }),
       onStatus: (status) => {

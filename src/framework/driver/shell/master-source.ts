@@ -31,6 +31,8 @@ export interface MasterSource {
 /** Default session timeout of the election. */
 const SESSION_MS = 10_000;
 
+const CONNECT_MS = 10_000;
+
 /** Throws MeteError INVALID_ARGUMENT. */
 export function parseMasters(given: Masters): MasterLocator {
   if (typeof given === 'object' && 'type' in given) return given;
@@ -49,6 +51,13 @@ export function parseMasters(given: Masters): MasterLocator {
   if (isEnsembleUrl(first) && masters.length === 1) return { type: 'election', url: parseEnsembleUrl(first, 'master') };
   const isSecure = masters.some((text) => text.startsWith('https://'));
   return { type: 'addresses', addresses: masters.map(parseMaster), ...(isSecure ? { isSecure } : {}) };
+}
+
+/** How long a client waits for its first master by default. With several masters, that covers an election. */
+export function defaultConnectMs(masters: Masters): number {
+  const place = parseMasters(masters);
+
+  return place.type === 'election' || place.addresses.length > 1 ? 3 * SESSION_MS : CONNECT_MS;
 }
 
 /** `given`: the certificates to use; absent: those of Node if the addresses require TLS. */

@@ -15,11 +15,11 @@ import type { RunConfiguration } from '../../../../daemon/settings/run-settings.
 import { isLoopback } from '../../../../framework/driver/shell/addresses.js';
 import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../../../framework/driver/core/calls.js';
 import { launchDriver } from '../../../../framework/task/shell/launch-driver.js';
-import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
+import { defaultConnectMs, parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import type { FrameworkInfo, MasterInfo } from '../../../../protocol/messages/framework.js';
 import { clientLog } from '../../client-log.js';
 import { type CommandContext, ExitCode } from '../../context.js';
-import { DEFAULT_CONNECT_MS, withReachableMaster } from '../../reach-master.js';
+import { withReachableMaster } from '../../reach-master.js';
 import type { Refusal } from '../managed/submit.js';
 import { explainsWaiting } from '../waiting.js';
 import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
@@ -142,7 +142,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
           uris: [{ value: server.urlOf(`/${PACKAGE_FILE}`), outputFile: PACKAGE_FILE, extract: false }],
           exactResources: resources,
         },
-        connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+        connectTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
         onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
         onLog: log.log,
         onWaiting: explainsWaiting(masters, credential, tls, context.err),
