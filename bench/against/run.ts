@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import { packageFolder } from '../../src/base/package-folder.js';
 import { floorsText, measureFloors, measureHeadline } from '../agent/command-tasks/headline.js';
 import { timeProgram } from '../agent/command-tasks/peers/programs.js';
+import { sizeText } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
 import { measureWordCount } from '../modules/wordcount/headline.js';
 import { PROBLEMS } from '../problems.js';
@@ -32,7 +33,7 @@ const BY_PROGRAM: Readonly<Record<string, (checkout: string, isQuick: boolean) =
 const LOAD = 'load';
 const EXIT_USAGE = 64;
 
-/** Runs a problem with the checkout's own benchmarks, at its small sizes. */
+/** Runs a problem with the checkout's own benchmarks, at its small sizes. Only equal sizes are compared. */
 async function measureProblem(checkout: string, name: string): Promise<Figures> {
   const directory = mkdtempSync(join(tmpdir(), 'mete-against-'));
   const file = join(directory, 'record.json');
@@ -46,7 +47,9 @@ async function measureProblem(checkout: string, name: string): Promise<Figures> 
       runs.flatMap((run) =>
         run.measurements
           .filter(({ metric }) => metrics[metric]?.unit !== 'MB')
-          .map(({ metric, median }) => [`${name}, ${run.case}, ${run.contender}: ${metric}`, median] as const),
+          .map(
+            ({ metric, median }) => [`${name}, ${sizeText(run.size)}, ${run.contender}: ${metric}`, median] as const,
+          ),
       ),
     );
   } finally {

@@ -2,8 +2,9 @@
 import { counted } from '../../src/base/counted.js';
 import { valueText } from '../../src/charts/units.js';
 import { isLimited } from '../../src/sim/load/verdict.js';
-import { markdownTable } from '../harness/markdown.js';
-import { estimate, spreadText } from '../harness/spread.js';
+import type { TextTable } from '../harness/markdown.js';
+import { factorText } from '../harness/numbers.js';
+import { type Estimate, estimate, gainOf, spreadText } from '../harness/spread.js';
 import type { CurveOptions } from './options.js';
 import { CONTENDERS, contendersOn, type Path } from './paths.js';
 import { contendersIn, type CurveRun, isHindered } from './points.js';
@@ -58,13 +59,31 @@ export function durationText(options: CurveOptions): string {
   return `This takes about ${counted(Math.ceil(totalMs / 60_000), 'minute')} on a quiet machine${more}.`;
 }
 
-function capacityText(own: readonly CurveRun[]): string {
-  const turns = own.filter(({ rate }) => rate === 0);
-  if (turns.length === 0) return '';
+interface Capacity {
+  /** Starts a second. */
+  readonly rate: Estimate;
+  /** The load generator or the machine was the limit. */
+  readonly isBound: boolean;
+}
 
-  const capacity = estimate([turns.map(({ achievedRate }) => achievedRate)]);
-  const mark = 2 * turns.filter(isHindered).length >= turns.length ? '≥ ' : '';
-  return `${mark}${valueText(Number(capacity.median.toPrecision(2)), '')}/s ${spreadText(capacity)}`.trim();
+function capacityOf(own: readonly CurveRun[]): Capacity | null {
+  const turns = own.filter(({ rate }) => rate === 0);
+  if (turns.length === 0) return null;
+
+  const rate = estimate([turns.map(({ achievedRate }) => achievedRate)]);
+  return { rate, isBound: 2 * turns.filter(isHindered).length >= turns.length };
+}
+
+function roundedText({ median }: Estimate): string {
+  return valueText(Number(median.toPrecision(2)), '');
+}
+
+function capacityText(own: readonly CurveRun[]): string {
+  const capacity = capacityOf(own);
+  if (capacity === null) return '';
+
+  const { rate, isBound } = capacity;
+  return `${isBound ? '≥ ' : ''}${roundedText(rate)}/s ${spreadText(rate)}`.trim();
 }
 
 function medianText(turns: readonly CurveRun[], figure: 'p50Ms' | 'p99Ms' | 'cpuMs'): string {
@@ -80,8 +99,8 @@ function latencyText(own: readonly CurveRun[]): string {
   return `${medianText(turns, 'p50Ms')}, ${medianText(turns, 'p99Ms')}, ${medianText(turns, 'cpuMs')}`;
 }
 
-/** In Markdown, with two rows for each path. */
-export function capacityTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
+/** Two rows for each path. */
+export function capacityTable(runs: readonly CurveRun[], paths: readonly Path[]): TextTable {
   const contenders = contendersIn(runs);
   const rows = paths.flatMap(({ name, title, openRate }) => {
     const columns = contenders.map((contender) =>
@@ -92,10 +111,32 @@ export function capacityTable(runs: readonly CurveRun[], paths: readonly Path[])
       [`… at ${valueText(openRate, '')}/s: p50, p99, CPU time`, ...columns.map(latencyText)],
     ];
   });
-  return markdownTable(['capacity', ...contenders.map((name) => CONTENDERS[name].title)], rows);
+  return { head: ['capacity', ...contenders.map((name) => CONTENDERS[name].title)], rows };
+}
+
+/** The capacity of the first contender on the first path, and how it compares with the second one's. */
+export function capacityAnswer(runs: readonly CurveRun[], paths: readonly Path[]): string {
+  const path = paths.find(({ name }) => name === runs[0]!.path)!;
+  const [first, second] = contendersIn(runs).flatMap((name) => {
+    const capacity = capacityOf(runs.filter((run) => run.path === path.name && run.contender === name));
+    return capacity === null ? [] : { title: CONTENDERS[name].title, ...capacity };
+  });
+
+  const rateOf = ({ rate, isBound }: Capacity): string => `${isBound ? 'at least ' : ''}${roundedText(rate)}`;
+  const found = `${path.title}: ${first!.title} starts ${rateOf(first!)} ${path.work} a second.`;
+  if (second === undefined) return found;
+
+  const other = `${found} For comparison, ${second.title} starts ${rateOf(second)}`;
+  const { kind, ratio } = gainOf(first!.rate, second.rate);
+  if (first!.isBound || second.isBound) return `${other}; the load generator or the machine was a limit.`;
+  if (kind === 'noise' || kind === 'unknown') return `${other}; the difference may be noise.`;
+  return `${other}, ${factorText(ratio)} times as many.`;
 }
 
 /** Resolves to the exit code. */
 export function runCapacity(args: readonly string[]): Promise<number> {
-  return runSession({ command: 'capacity', announce: durationText, matches, summary: capacityTable }, args);
+  return runSession(
+    { command: 'capacity', announce: durationText, matches, answer: capacityAnswer, summary: capacityTable },
+    args,
+  );
 }

@@ -2,7 +2,7 @@
 import { isLimited } from '../../src/sim/load/verdict.js';
 import type { CurveOptions } from './options.js';
 import { contendersOn } from './paths.js';
-import { summaryTable } from './points.js';
+import { summaryAnswer, summaryTable } from './points.js';
 import { type Match, type Player, playUnhindered, runSession } from './session.js';
 
 export async function climb(player: Player, rates: readonly number[], ms: number, seed: number): Promise<void> {
@@ -26,5 +26,5 @@ function* matches({ paths, contenders, repeats, stepMs }: CurveOptions): Generat
 
 /** Resolves to the exit code. */
 export function runCurves(args: readonly string[]): Promise<number> {
-  return runSession({ command: 'curves', matches, summary: summaryTable }, args);
+  return runSession({ command: 'curves', matches, answer: summaryAnswer, summary: summaryTable }, args);
 }

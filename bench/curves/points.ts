@@ -1,7 +1,7 @@
 /** The results of runs, and their summary as points of curves and as a table. */
 import { valueText } from '../../src/charts/units.js';
 import { isLimited, type Verdict } from '../../src/sim/load/verdict.js';
-import { markdownTable } from '../harness/markdown.js';
+import type { TextTable } from '../harness/markdown.js';
 import { type Estimate, estimate } from '../harness/spread.js';
 import { type Contender, CONTENDERS, type Path } from './paths.js';
 
@@ -46,7 +46,7 @@ export interface CurvePoint {
 }
 
 /** Whether the servers might have done more with a faster load generator, or with more cores. */
-export function isHindered({ verdict: { outcome } }: Observed): boolean {
+export function isHindered({ verdict: { outcome } }: Pick<Observed, 'verdict'>): boolean {
   return outcome === 'generator' || outcome === 'machine';
 }
 
@@ -90,11 +90,22 @@ function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
   return best === held ? cell : `${cell} (best run: ${rateText(best)})`;
 }
 
-/** In Markdown: the highest rate that every run has held, with its median p99, and that of the best run. */
-export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
+/** The highest rate that every run has held, with its median p99, and that of the best run. */
+export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): TextTable {
   const contenders = contendersIn(runs);
-  return markdownTable(
-    ['highest rate held, p99', ...contenders.map((name) => CONTENDERS[name].title)],
-    paths.map((path) => [path.title, ...contenders.map((name) => cellOf(curveOf(runs, path, name), path))]),
-  );
+  return {
+    head: ['highest rate held, p99', ...contenders.map((name) => CONTENDERS[name].title)],
+    rows: paths.map((path) => [path.title, ...contenders.map((name) => cellOf(curveOf(runs, path, name), path))]),
+  };
+}
+
+/** What the first contender has held on the first path. */
+export function summaryAnswer(runs: readonly CurveRun[], paths: readonly Path[]): string {
+  const { path: name, contender } = runs[0]!;
+  const path = paths.find((one) => one.name === name)!;
+  const held = curveOf(runs, path, contender).findLast(({ isHeld }) => isHeld);
+
+  const subject = `${path.title}: ${CONTENDERS[contender].title} held`;
+  if (held === undefined) return `${subject} no rate in every run.`;
+  return `${subject} ${valueText(held.rate, '')} ${path.work} a second in every run, with a p99 of ${valueText(held.p99.median, 'ms')}.`;
 }

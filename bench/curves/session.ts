@@ -7,11 +7,14 @@ import { ExitCode } from '../../src/clients/cli/context.js';
 import { watchSignals } from '../../src/clients/cli/load/interrupts.js';
 import { printError } from '../../src/clients/cli/report-error.js';
 import { ONLY_FILES, usesStandardOutput, writeResult } from '../../src/clients/cli/result-files.js';
+import { paragraph, printAnswer, resultTable, terminalOf } from '../../src/clients/cli/result-text.js';
 import { makeTemporaryDirectory } from '../../src/platform/system/temporary-directory.js';
 import { verdictText } from '../../src/sim/load/verdict.js';
 import { missingReason } from '../harness/contenders.js';
 import { commitOf, describeMachine, packageVersion } from '../harness/machine.js';
-import { BUSY_WARNING, isMachineBusy, withProgress } from '../harness/watched-runner.js';
+import { markdownTable, type TextTable } from '../harness/markdown.js';
+import { Progress } from '../harness/progress.js';
+import { BUSY_WARNING, isMachineBusy } from '../harness/watched-runner.js';
 import { curvesChart } from './chart.js';
 import { installKubernetes } from './kubernetes-cluster.js';
 import { type Command, COMMANDS, type CurveOptions, readCurveOptions } from './options.js';
@@ -39,7 +42,8 @@ export interface Method {
   /** The first line of the output. */
   readonly announce?: (options: CurveOptions) => string;
   readonly matches: (options: CurveOptions) => Iterable<Match>;
-  readonly summary: (runs: readonly CurveRun[], paths: readonly Path[]) => string;
+  readonly answer: (runs: readonly CurveRun[], paths: readonly Path[]) => string;
+  readonly summary: (runs: readonly CurveRun[], paths: readonly Path[]) => TextTable;
 }
 
 /** The warm-up at full load, in steps. V8 compiles a master's code for jobs during the first few thousand of them. */
@@ -77,12 +81,14 @@ class Session {
 
   async runAll(method: Method): Promise<void> {
     const matches = [...method.matches({ ...this.options, contenders: await this.available() })];
+    const names = matches.map(({ path, contenders }) => `${path.name}: ${contenders.join(', ')}`);
+    const progress = new Progress(names);
     for (const [i, match] of matches.entries()) {
-      const name = `${match.path.name}: ${match.contenders.join(', ')}`;
+      const name = names[i]!;
       if (await isMachineBusy()) this.notes.add(`warning: ${BUSY_WARNING}`);
 
       try {
-        await withProgress(`${i + 1} of ${matches.length}, ${name}`, () => this.run(match));
+        await progress.during(name, () => this.run(match, progress));
       } catch (error) {
         if (this.signal.aborted) {
           this.notes.add(`interrupted after ${i} of ${matches.length} runs`);
@@ -114,7 +120,7 @@ class Session {
     return [...contenders];
   }
 
-  private async run({ path, contenders, run }: Match): Promise<void> {
+  private async run({ path, contenders, run }: Match, progress: Progress): Promise<void> {
     const { kubernetesPrefix, signal, options } = this;
     const subjects: RemoteSubject[] = [];
     const players: Player[] = [];
@@ -128,7 +134,7 @@ class Session {
         players.push({
           async play(slice) {
             const observed = await subject.play(slice);
-            console.error(`  ${contender}, ${observedText(observed)}`);
+            progress.say(`  ${contender}, ${observedText(observed)}`);
             return observed;
           },
           keep: (observed) => void this.runs.push({ path: path.name, contender, ...observed }),
@@ -156,6 +162,16 @@ class Session {
   }
 }
 
+/** A pipe gets the table in Markdown. */
+function printSummary({ answer, summary }: Method, runs: readonly CurveRun[], options: CurveOptions): void {
+  const out = usesStandardOutput(options) ? console.error : console.log;
+  const terminal = terminalOf(usesStandardOutput(options) ? process.stderr : process.stdout);
+  const { head, rows } = summary(runs, options.paths);
+
+  printAnswer(answer(runs, options.paths), { out, err: console.error, terminal });
+  out(terminal.isTerminal ? resultTable(head, rows, terminal) : markdownTable(head, rows));
+}
+
 /** Resolves to the exit code. */
 export async function runSession(method: Method, args: readonly string[]): Promise<number> {
   if (args.includes('--help') || args.includes('-h')) {
@@ -172,9 +188,8 @@ export async function runSession(method: Method, args: readonly string[]): Promi
     const session = new Session(options, directory, interrupts.start);
     await session.runAll(method);
 
-    const show = usesStandardOutput(options) ? console.error : console.log;
-    if (session.runs.length > 0) show(method.summary(session.runs, options.paths));
-    for (const note of session.notes) console.error(note);
+    if (session.runs.length > 0) printSummary(method, session.runs, options);
+    for (const note of session.notes) console.error(paragraph(note, terminalOf(process.stderr), '  '));
     if (interrupts.isStopped()) return ExitCode.CANCELLED;
     return session.hasFailed || session.runs.length === 0 ? ExitCode.FAILED : ExitCode.OK;
   } catch (error) {

@@ -14,6 +14,10 @@ const POOLS =
   '--warm-up 30secs --duration 60secs --allow-overload';
 const QUOTAS = `load --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 --rate 500 ${SHORT}`;
 
+const SEARCH = "--rate 2000 --until 'taskLatencyMs.p99>=1000' --warm-up 8secs --duration 25secs --allow-overload";
+const HIGHEST_MIXED = `load max mixed-tasks --task-length 4secs ${SEARCH}`;
+const HIGHEST_QUOTAS = `load max --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 ${SEARCH}`;
+
 /** Flags that make a variant of a load test. */
 const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engine typescript' };
 
@@ -36,6 +40,10 @@ export const MEASUREMENTS = {
   'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
   quotas: { command: QUOTAS, runs: 3 },
   'quotas-typescript': { command: `${QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
+  'highest-mixed': { command: HIGHEST_MIXED, runs: 3 },
+  'highest-mixed-typescript': { command: `${HIGHEST_MIXED} ${VARIANTS.typescript}`, runs: 3 },
+  'highest-quotas': { command: HIGHEST_QUOTAS, runs: 3 },
+  'highest-quotas-typescript': { command: `${HIGHEST_QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
   curves: { command: 'bench curves --peers', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
@@ -45,7 +53,7 @@ export const MEASUREMENTS = {
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
 /** The starts of the names of the measurements that the README shows. */
-export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'quotas'];
+export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'quotas', 'highest'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];

@@ -2,39 +2,33 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { barChartFile } from '../../src/sim/report/bar-chart.js';
+import clusterInUse from '../allocator/cluster-in-use/scenario.js';
+import overview from '../allocator/overview/scenario.js';
 import { curvesChart } from '../curves/chart.js';
-import { CONTENDERS } from '../curves/paths.js';
 import type { CurveRecord } from '../curves/points.js';
+import { casesChart, gainsChart } from '../harness/charts.js';
+import { figuresOf } from '../harness/rows.js';
 import { FOLDER, isMeasured, resultsOf } from './measurements.js';
-import { inUseCases, type Runs, stepsIn, TABLES, timeOf, warmRuns } from './tables.js';
+import { inUseCases, runsOf, stepsIn, TABLES } from './tables.js';
 
 const PAGES = ['README.md', 'docs/performance.md'];
 const MARKED_PART = /^(<!-- figures: (\w+) -->)\n[^]*?^(<!-- end -->)$/gm;
-const ENGINES = ['native', 'typescript'] as const;
-
-/** A bar for each engine in each group. */
-function enginesChart(title: string, steps: readonly { label: string; runs: Runs; step: string }[]): string {
-  const groups = steps.map(({ label, runs, step }) => ({
-    label,
-    bars: ENGINES.map((name) => ({
-      label: name,
-      value: timeOf(runs, name, step).median,
-      color: CONTENDERS[name].color,
-    })),
-  }));
-  const key = ENGINES.map((name) => ({ text: name, color: CONTENDERS[name].color }));
-  return barChartFile({ kind: 'bars', title, unit: 'ms', groups, key });
-}
 
 function overviewChart(): string {
-  const runs = warmRuns();
-  const steps = stepsIn(runs).map((step) => ({ label: step, runs, step }));
-  return enginesChart('Warm times of both engines', steps);
+  const figures = figuresOf(overview, runsOf('engines'));
+  const steps = stepsIn(figures.runs);
+  const rows = figures.rows.filter(({ name }) => steps.includes(name));
+  return barChartFile(
+    gainsChart(
+      figures,
+      rows.map((row) => ({ label: row.name, row })),
+    ),
+  );
 }
 
 function inUseChart(): string {
-  const steps = inUseCases().map(({ title, runs }) => ({ label: title, runs, step: 'round in use' }));
-  return enginesChart('A round of 10,000 agents and 1,000 frameworks', steps);
+  const cases = inUseCases().map(({ title, runs }) => ({ label: title, figures: figuresOf(clusterInUse, runs) }));
+  return barChartFile(casesChart('Time for a round of offers: 10,000 agents, 1,000 frameworks', cases));
 }
 
 function withTables(page: string): string {

@@ -1,28 +1,29 @@
 /** The tables of the manual, made from the stored results. */
 import { valueText } from '../../src/charts/units.js';
+import { firstFailure, heldRate } from '../../src/sim/load/ramp.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
-import type { CurveRecord } from '../curves/points.js';
+import { type CurveRecord, isHindered } from '../curves/points.js';
 import { IN_USE_METRICS } from '../harness/in-use.js';
 import { markdownTable } from '../harness/markdown.js';
 import { mesosFigure } from '../harness/mesos.js';
 import { shortDuration } from '../harness/numbers.js';
 import type { ContenderName } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
-import { inPhase } from '../harness/report-overview.js';
-import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
+import { inPhase } from '../harness/phases.js';
+import { type Estimate, estimate, gainOf, gainText, samplesByProcess, spreadText } from '../harness/spread.js';
 import { isMeasured, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
 
-const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
+const ENGINES = ['C++', 'TypeScript', 'C++ is'];
 
-export type Runs = BenchRecord['runs'];
+type Runs = BenchRecord['runs'];
 
-function runsOf(name: MeasurementName): Runs {
+export function runsOf(name: MeasurementName): Runs {
   return resultsOf<BenchRecord>(name)[0]!.runs;
 }
 
-export function warmRuns(): Runs {
+function warmRuns(): Runs {
   return runsOf('engines').map((run) => inPhase(run, 'warm'));
 }
 
@@ -47,7 +48,7 @@ export function inUseCases(): { title: string; runs: Runs }[] {
   }));
 }
 
-export function timeOf(runs: Runs, contender: ContenderName, step: string): Estimate {
+function timeOf(runs: Runs, contender: ContenderName, step: string): Estimate {
   const { measurements } = runs.find((run) => run.contender === contender)!;
   return estimate(samplesByProcess(measurements.find(({ metric }) => metric === step)!));
 }
@@ -59,7 +60,7 @@ function timeText(time: Estimate): string {
 function engineCells(runs: Runs, step: string): string[] {
   const native = timeOf(runs, 'native', step);
   const typescript = timeOf(runs, 'typescript', step);
-  return [timeText(native), timeText(typescript), ratioText(typescript, native)];
+  return [timeText(native), timeText(typescript), gainText(gainOf(native, typescript))];
 }
 
 function machine(): string {
@@ -105,7 +106,8 @@ function mainSteps(): string {
 
 function capacity(): string {
   const { runs, paths } = resultsOf<CurveRecord>('capacity')[0]!;
-  return capacityTable(runs, paths);
+  const { head, rows } = capacityTable(runs, paths);
+  return markdownTable(head, rows);
 }
 
 /** A figure of a load test's steady phase, over all runs. */
@@ -150,6 +152,37 @@ function masterEngines(): string {
   return markdownTable(['5,000 agents', ...LOAD_COLUMNS], rows);
 }
 
+/** A search that has confirmed no rate counts as 0. */
+function highestRate(name: MeasurementName): Estimate {
+  return estimate([resultsOf<LoadResult>(name).map((result) => heldRate(result) ?? 0)]);
+}
+
+/** `≥`: in most searches, the next rate failed because of the load generator or the machine. */
+function highestRateText(name: MeasurementName): string {
+  const results = resultsOf<LoadResult>(name);
+  const hindered = results.filter((result) => {
+    const verdict = firstFailure(result)?.verdict;
+    return verdict !== undefined && isHindered({ verdict });
+  });
+
+  const rate = highestRate(name);
+  return `${2 * hindered.length > results.length ? '≥ ' : ''}${valueText(rate.median, '')}/s ${spreadText(rate)}`;
+}
+
+function highestRates(): string {
+  const cases = [
+    ['tasks of many sizes with ports', 'highest-mixed'],
+    ['2,000 roles with quotas', 'highest-quotas'],
+  ] as const;
+  const rows = cases.map(([title, native]) => {
+    const typescript = `${native}-typescript` as const;
+    // A rate is the inverse of a cost, so the sides change places.
+    const gain = gainOf(highestRate(typescript), highestRate(native));
+    return [title, highestRateText(native), highestRateText(typescript), gainText(gain)];
+  });
+  return markdownTable(['highest rate of tasks on 5,000 agents', ...ENGINES], rows);
+}
+
 function bursts(): string {
   const cellsOf = (name: MeasurementName): string[] => {
     const latencies = ['p50', 'p99'].map((rank) => timeText(steadyFigure(name, `taskLatencyMs.${rank}`)));
@@ -178,14 +211,14 @@ function workers(): string {
   const cellsOf = (step: string, one: ContenderName, two: ContenderName): string[] => {
     const alone = timeOf(runs, one, step);
     const paired = timeOf(runs, two, step);
-    return [timeText(alone), timeText(paired), ratioText(alone, paired)];
+    return [timeText(alone), timeText(paired), gainText(gainOf(paired, alone))];
   };
 
   const rows = stepsIn(runs).flatMap((step) => [
     [`${step}: Piscina workers of an agent`, ...cellsOf(step, 'one-worker', 'two-workers')],
     [`${step}: plain threads`, ...cellsOf(step, 'one-thread', 'two-threads')],
   ]);
-  return markdownTable(['', 'one', 'two', 'gain'], rows);
+  return markdownTable(['', 'one', 'two', 'two are'], rows);
 }
 
 /** By the name in a page's comment. */
@@ -198,6 +231,7 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   capacity,
   flows,
   masterEngines,
+  highestRates,
   bursts,
   memory,
   workers,

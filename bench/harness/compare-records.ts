@@ -5,17 +5,22 @@ import { errorMessage, invalid } from '../../src/base/errors.js';
 import { printableCell } from '../../src/base/printable.js';
 import { readSide } from '../../src/clients/cli/compared-runs.js';
 import { plainBlocks } from '../../src/clients/cli/help/format.js';
-import { readThreshold, reportGate, THRESHOLD_HELP } from '../../src/clients/cli/regression-gate.js';
+import { gateAnswer, readThreshold, reportGate, THRESHOLD_HELP } from '../../src/clients/cli/regression-gate.js';
 import { ExitCode, printError } from '../../src/clients/cli/report-error.js';
-import { formatTable, wrapWords } from '../../src/clients/cli/table.js';
+import { paragraph, PIPE, resultTable, terminalOf } from '../../src/clients/cli/result-text.js';
+import type { TerminalSize } from '../../src/clients/cli/table.js';
+import { timesText } from '../../src/charts/units.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
 import type { Change, Side } from '../../src/sim/report/regression.js';
+import { medianOf, SHIFT_TEXTS, shiftAnswer, type ShiftedFigure, shiftOf } from '../../src/sim/report/shift.js';
 import OWN_CLUSTER from '../allocator/own-cluster/scenario.js';
-import { digits, shortDuration } from './numbers.js';
+import { amountText } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
-import { type BenchRecord, recordFaults, type RunRecord } from './record.js';
-import { inPhase } from './report-overview.js';
-import { type Estimate, estimate, ratioText, samplesByProcess, SPREAD_LEGEND, spreadText } from './spread.js';
+import { type BenchRecord, isInterruption, recordFaults, type RunRecord } from './record.js';
+import { hasPhases, inPhase } from './phases.js';
+import { prose } from './report-text.js';
+import { labelOf } from './rows.js';
+import { type Estimate, estimate, samplesByProcess, spreadText } from './spread.js';
 import { BUSY_WARNING } from './watched-runner.js';
 
 const USAGE = 'mete bench compare A B [--threshold PERCENT]';
@@ -49,7 +54,7 @@ function counterpart(run: RunRecord, { runs }: BenchRecord): RunRecord | undefin
 /** Of a step, in each run that has it. A problem with separate cold and warm times is compared by the warm ones. */
 function estimatesOf(runs: readonly RunRecord[], step: string, problem: Problem | undefined): Estimate[] {
   return runs
-    .flatMap((run) => (problem?.phaseNotes === undefined ? run : inPhase(run, 'warm')).measurements)
+    .flatMap((run) => (hasPhases(problem) ? inPhase(run, 'warm') : run).measurements)
     .filter(({ metric }) => metric === step)
     .map((one) => estimate(samplesByProcess(one)));
 }
@@ -57,7 +62,7 @@ function estimatesOf(runs: readonly RunRecord[], step: string, problem: Problem 
 /** Undefined unless all samples of the step time the same work. Successive rounds or requests may differ in cost. */
 function shortestTimes(runs: readonly RunRecord[], step: string, problem: Problem | undefined): number[] | undefined {
   const own = runs.flatMap(({ measurements }) => measurements).filter(({ metric }) => metric === step);
-  const isEqualWork = problem?.phaseNotes !== undefined || own.every(({ by }) => by === 'tinybench');
+  const isEqualWork = hasPhases(problem) || own.every(({ by }) => by === 'tinybench');
   return isEqualWork ? own.map(({ samples }) => Math.min(...samples)) : undefined;
 }
 
@@ -65,6 +70,16 @@ interface Step {
   readonly name: string;
   readonly before: readonly Estimate[];
   readonly after: readonly Estimate[];
+  readonly change: Change;
+  readonly format: (value: number) => string;
+}
+
+/** A case and contender that both sides have. */
+interface Pair {
+  readonly title: string;
+  readonly steps: readonly Step[];
+  /** Other programs loaded the machine during only one side. */
+  readonly isUneven: boolean;
 }
 
 const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median }) => median);
@@ -72,27 +87,27 @@ const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median })
 /** Several runs are shown with the spread between them. */
 const summaryOf = (runs: readonly Estimate[]): Estimate => (runs.length === 1 ? runs[0]! : estimate([mediansOf(runs)]));
 
-function tableOf(steps: readonly Step[], problem: Problem | undefined): string {
-  const rows = steps.map(({ name, ...runs }) => {
-    const before = summaryOf(runs.before);
-    const after = summaryOf(runs.after);
-    const shown = ({ median }: Estimate): string =>
-      problem?.metrics[name]?.unit === 'MB' ? `${digits(median)} MB` : shortDuration(median);
-    return [
-      printableCell(name),
-      shown(before),
-      spreadText(before),
-      shown(after),
-      spreadText(after),
-      ratioText(after, before),
-    ];
+function shifted({ change, format }: Step, { isUneven }: Pair, figures: number): ShiftedFigure {
+  const { title, before, after } = change;
+  return { title, shift: shiftOf(change, figures, isUneven), before: medianOf(before), after: medianOf(after), format };
+}
+
+function tableOf(pair: Pair, figures: number, terminal: TerminalSize): string {
+  const rows = pair.steps.map((step) => {
+    const { shift, before, after, format } = shifted(step, pair, figures);
+    const [ofA, ofB] = [step.before, step.after].map((runs) => spreadText(summaryOf(runs)));
+    return [step.name, format(before), ofA!, format(after), ofB!, timesText(after / before), SHIFT_TEXTS[shift]];
   });
-  return formatTable(['step', 'A', '', 'B', '', 'B / A'], rows);
+  return resultTable(['step', 'A', '', 'B', '', 'B / A', 'B is'], rows, terminal);
 }
 
 function failuresOf(name: string, { failures, verdicts }: BenchRecord): string[] {
   return [
-    ...failures.map(({ problem, reason }) => `${name}: ${problem} has failed: ${reason.split('\n', 1)[0]}`),
+    ...failures.map((failure) => {
+      const { problem, reason } = failure;
+      if (isInterruption(failure)) return `${name} was ${reason} in ${problem}; its finished cases are compared`;
+      return `${name}: ${problem} has failed: ${reason.split('\n', 1)[0]}`;
+    }),
     ...verdicts
       .filter(({ kept }) => !kept)
       .map(({ problem, budget }) => `${name}: ${problem} exceeds its budget ${budget}`),
@@ -100,11 +115,11 @@ function failuresOf(name: string, { failures, verdicts }: BenchRecord): string[]
 }
 
 /** The versions, machines and warnings of a side. */
-function conditionsOf(label: string, { runs }: Side<BenchRecord>): Set<string> {
+function conditionsOf(label: string, { name, runs }: Side<BenchRecord>): Set<string> {
   const records = runs.map(({ result }) => result);
   const warnings = records.flatMap((record) => record.runs).flatMap((run) => run.warnings);
   const heading = ({ version, node, machine }: BenchRecord): string =>
-    `${label}: ${counted(runs.length, 'run')}, mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus}`;
+    `${label}: ${counted(runs.length, 'run')}, mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus} (${name})`;
 
   return new Set([...records.map(heading), ...warnings.map((warning) => `   warning: ${warning}`)]);
 }
@@ -121,6 +136,59 @@ function distinctRuns(side: Side<BenchRecord>): RunRecord[] {
   );
 }
 
+function counterpartsIn({ runs }: Side<BenchRecord>, run: RunRecord): RunRecord[] {
+  return runs.flatMap(({ result }) => counterpart(run, result) ?? []);
+}
+
+/** The cases, contenders and steps of one side that the other has not measured. */
+function onlyIn(side: Side<BenchRecord>, other: Side<BenchRecord>): string[] {
+  return distinctRuns(side).flatMap((run) => {
+    const theirs = counterpartsIn(other, run);
+    if (theirs.length === 0) return titleOf(run);
+
+    const known = new Set(theirs.flatMap(({ measurements }) => measurements.map(({ metric }) => metric)));
+    return run.measurements
+      .filter(({ metric }) => !known.has(metric))
+      .map(({ metric }) => `${titleOf(run)}: ${metric}`);
+  });
+}
+
+function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, problem: Problem | undefined): Pair {
+  const earlier = counterpartsIn(a, run);
+  const later = counterpartsIn(b, run);
+
+  const steps = run.measurements.flatMap(({ metric: name }): Step[] => {
+    const before = estimatesOf(earlier, name, problem);
+    const after = estimatesOf(later, name, problem);
+    if (after.length === 0) return [];
+
+    const shortestBefore = shortestTimes(earlier, name, problem);
+    const shortestAfter = shortestTimes(later, name, problem);
+    const change: Change = {
+      name: `${titleOf(run)}: ${name}`,
+      title: `"${name}" of ${run.problem} with ${labelOf(run)}`,
+      better: 'less',
+      before: mediansOf(before),
+      after: mediansOf(after),
+      wasBusier: wasMostlyBusy(later) && !wasMostlyBusy(earlier),
+      shortest: shortestBefore && shortestAfter && { before: shortestBefore, after: shortestAfter },
+    };
+    return [
+      { name, before, after, change, format: (value) => amountText(value, problem?.metrics[name]?.unit ?? 'ms') },
+    ];
+  });
+  return { title: titleOf(run), steps, isUneven: wasMostlyBusy(later) !== wasMostlyBusy(earlier) };
+}
+
+function faultsOf(a: Side<BenchRecord>, b: Side<BenchRecord>): string[] {
+  const first = a.runs[0]!;
+  const ofFiles = [...a.runs, ...b.runs].flatMap(({ file, result }) => {
+    const isSame = isDeepStrictEqual(describedCluster(first.result), describedCluster(result));
+    return [...failuresOf(file, result), ...(isSame ? [] : [`${first.file} and ${file} describe different clusters`])];
+  });
+  return [...ofFiles, ...onlyIn(a, b).map((name) => `B lacks ${name}`)];
+}
+
 /** Prints the comparison, and returns the exit code. */
 export function compareRecords(
   a: Side<BenchRecord>,
@@ -128,56 +196,33 @@ export function compareRecords(
   threshold: number | null,
   problems: readonly Problem[],
   out: Print,
+  terminal: TerminalSize = PIPE,
 ): number {
-  const changes: Change[] = [];
-  const faults: string[] = [];
+  const say = (line: string): void => out(paragraph(printableCell(line), terminal, '  '));
+  const pairs = distinctRuns(a)
+    .map((run) =>
+      pairOf(
+        run,
+        a,
+        b,
+        [...problems, OWN_CLUSTER].find(({ name }) => name === run.problem),
+      ),
+    )
+    .filter(({ steps }) => steps.length > 0);
+  const changes = pairs.flatMap(({ steps }) => steps.map(({ change }) => change));
+  const comparison = { changes, faults: faultsOf(a, b), doubts: [] };
 
-  const first = a.runs[0]!;
-  for (const { file, result } of [...a.runs, ...b.runs]) {
-    faults.push(...failuresOf(file, result));
-    if (!isDeepStrictEqual(describedCluster(first.result), describedCluster(result)))
-      faults.push(`${first.file} and ${file} describe different clusters`);
-  }
+  const figures = pairs.flatMap((pair) => pair.steps.map((step) => shifted(step, pair, changes.length)));
+  const answer = threshold === null ? shiftAnswer(figures, a.name, b.name) : gateAnswer(comparison, threshold);
+  out(`${prose(printableCell(answer), terminal)}\n`);
 
-  for (const line of [...conditionsOf('A', a), ...conditionsOf('B', b)]) out(printableCell(line));
+  for (const line of [...conditionsOf('A', a), ...conditionsOf('B', b)]) say(line);
+  for (const name of onlyIn(b, a)) say(`only B has ${name}`);
+  if (threshold === null) for (const fault of comparison.faults) say(`warning: ${fault}`);
+  for (const pair of pairs)
+    out(`\n${paragraph(pair.title, terminal, '  ')}\n${tableOf(pair, changes.length, terminal)}`);
 
-  for (const run of distinctRuns(a)) {
-    const title = titleOf(run);
-    const earlier = a.runs.flatMap(({ result }) => counterpart(run, result) ?? []);
-    const later = b.runs.flatMap(({ result }) => counterpart(run, result) ?? []);
-    if (later.length === 0) {
-      faults.push(`B lacks ${title}`);
-      continue;
-    }
-
-    const problem = [...problems, OWN_CLUSTER].find(({ name }) => name === run.problem);
-    const steps: Step[] = [];
-    for (const { metric: name } of run.measurements) {
-      const after = estimatesOf(later, name, problem);
-      if (after.length === 0) faults.push(`B lacks ${title}: ${name}`);
-      else steps.push({ name, before: estimatesOf(earlier, name, problem), after });
-    }
-    out(`\n${wrapWords(title, 80, '  ')}\n${tableOf(steps, problem)}`);
-
-    const wasBusier = wasMostlyBusy(later) && !wasMostlyBusy(earlier);
-    for (const { name, before, after } of steps) {
-      const shortestBefore = shortestTimes(earlier, name, problem);
-      const shortestAfter = shortestTimes(later, name, problem);
-      changes.push({
-        name: `${title}: ${name}`,
-        better: 'less',
-        before: mediansOf(before),
-        after: mediansOf(after),
-        wasBusier,
-        shortest: shortestBefore && shortestAfter && { before: shortestBefore, after: shortestAfter },
-      });
-    }
-  }
-  out(['', ...SPREAD_LEGEND].join('\n'));
-
-  if (threshold !== null) return reportGate({ changes, faults, doubts: [] }, threshold, out);
-  for (const fault of faults) out(printableCell(`warning: ${fault}`));
-  return ExitCode.OK;
+  return threshold === null ? ExitCode.OK : reportGate(comparison, threshold, out, terminal);
 }
 
 /** Of a snapshot the record has only the path, which differs between checkouts. */
@@ -206,7 +251,7 @@ export function runCompare(args: string[], problems: readonly Problem[]): number
 
     const threshold = values.threshold === undefined ? null : readThreshold(values.threshold);
     const [a, b] = positionals.map((path) => readSide(path, readRecord));
-    return compareRecords(a!, b!, threshold, problems, console.log);
+    return compareRecords(a!, b!, threshold, problems, console.log, terminalOf(process.stdout));
   } catch (error) {
     return printError(error, console.error);
   }

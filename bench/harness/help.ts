@@ -7,8 +7,8 @@ export const USAGE_LINE = 'Usage: mete bench [options] [problem...]';
 const START = `${USAGE_LINE}
        npm run bench -- [options] [problem...]
 
-run benchmarks. Without arguments: compare the native engine with the TypeScript
-engine in one table, in less than a minute
+run benchmarks. Without arguments: compare the C++ engine with the TypeScript
+engine, in about a minute
 
 Examples:
   mete bench                     # native against TypeScript
@@ -24,7 +24,7 @@ const COMMON = {
     ['--list', 'list the problems; with their names or --all, also parameters and sizes'],
     ['--size NAME=V[,V…]', 'other values of a parameter, as a grid; repeatable'],
     ['--engine NAME', 'only native or typescript; default: both'],
-    ['--quick', 'small sizes and few rounds; without a name, of all problems'],
+    ['--quick', 'small sizes and few rounds; without a name, of all problems, in a few minutes'],
   ],
   Results: [
     ['--html FILE', 'write a report with charts, as one file'],

@@ -10,6 +10,8 @@ export const IN_USE_METRICS = {
   'longest cycle': ms('the longest cycle of those rounds'),
 };
 
+export const IN_USE_MAIN_STEPS = { 'round in use': 'a round of offers', 'longest cycle': 'the longest cycle' };
+
 /** Plays the workload, reports its times and offers, and closes the allocator. */
 export function timeInUse(run: Run, allocator: HierarchicalAllocator, options: InUseOptions): InUseResult {
   const result = playInUse(allocator, options, durationMsOf);

@@ -30,6 +30,9 @@ export interface Outcome {
   readonly peakRssMb: number;
 }
 
+/** First argument of a child process. */
+export const JOB_FLAG = '--play';
+
 export const SAMPLES_KEPT = 200;
 
 const REPEAT_LIMITS: Readonly<Record<Scale, RepeatLimits>> = {

@@ -24,8 +24,12 @@ export function shortDuration(timeMs: number): string {
   return duration(timeMs, timeMs >= 1e-3 ? 'us' : 'ns');
 }
 
-/** `3.2x`; two significant digits below ten. */
-export function times(ratio: number): string {
-  if (!Number.isFinite(ratio)) return '–';
-  return `${ratio >= 100 ? Math.round(ratio).toLocaleString('en') : Number(ratio.toPrecision(ratio < 10 ? 2 : 3))}x`;
+/** The value of a step: milliseconds, or megabytes. */
+export function amountText(value: number, unit: Unit): string {
+  return unit === 'MB' ? `${digits(value)} MB` : shortDuration(value);
+}
+
+/** `3.2`; two significant digits below a hundred. */
+export function factorText(ratio: number): string {
+  return digits(ratio < 100 ? Number(ratio.toPrecision(2)) : Math.round(ratio));
 }

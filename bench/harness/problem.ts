@@ -52,7 +52,7 @@ export type Scale = 'tiny' | 'quick' | 'default';
 export interface Metric {
   readonly title: string;
   readonly unit: Unit;
-  /** In the overview: the heading of the steps from this one on. */
+  /** In a terminal: the heading of the steps from this one on. */
   readonly group?: string;
 }
 
@@ -89,9 +89,17 @@ export interface Definition<S extends Size> {
   readonly patterns?: Readonly<Record<string, RegExp>>;
   /** In the order of the steps. */
   readonly metrics: Readonly<Record<string, Metric>>;
+  /** The steps that the answer is about, each as the subject of "… takes 3 ms". Contenders are compared in the first. */
+  readonly mainSteps: Readonly<Record<string, string>>;
+  /** Where a difference holds, for the answer: "on a cluster in use". */
+  readonly setting?: string;
+  /** The size at which the main steps run, if it is not that of the case. */
+  readonly mainSize?: (size: S) => Size;
+  /** The two contenders that the answer compares; default: the engines, or else the fastest two. */
+  readonly rivals?: readonly [ContenderName, ContenderName];
   readonly scales: Readonly<Record<Scale, readonly Case<S>[]>>;
   readonly contenders: Partial<Readonly<Record<ContenderName, Benchmark<S>>>>;
-  /** It is shown with cold and warm times apart, and these lines of at most 80 columns below. */
+  /** It is shown with cold and warm times apart, and these sentences below. */
   readonly phaseNotes?: readonly string[];
   /** Compares with programs of others, which it installs for the time of the run (`--peers`). False if one failed. */
   readonly comparePeers?: () => Promise<boolean>;

@@ -29,11 +29,18 @@ export interface Absence {
   readonly reason: string;
 }
 
-/** A case with invalid figures: results differed, or a run failed. */
+/** A case without figures: results differed, or a run failed or was interrupted. */
 export interface Failure {
   readonly problem: string;
   readonly case: string;
   readonly reason: string;
+}
+
+export const INTERRUPTED = 'interrupted by';
+
+/** Whether a signal has ended the run in this case. The cases before it are valid. */
+export function isInterruption({ reason }: Failure): boolean {
+  return reason.startsWith(INTERRUPTED);
 }
 
 /** The result of a budget; `ratio` is null if a figure is missing. */

@@ -1,220 +1,82 @@
-/** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
+/** The benchmark report as one HTML file: the answer with one chart, each case with its table, then the method. */
 import { sorterText } from '../../src/allocator/roles/custom-sorter.js';
+import { capitalized } from '../../src/base/capitalized.js';
 import { reportPage } from '../../src/sim/report/page.js';
-import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/sim/report/report.js';
+import type { BarChart, Cell, Facts, Part, Section, Table } from '../../src/sim/report/report.js';
+import { caseAnswer, comparesEngines, leadOf, overallAnswer } from './answer.js';
+import { gainsChart, growthChart, timesChart } from './charts.js';
 import { CONTENDERS } from './contenders.js';
-import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
-import { digits, shortDuration, times } from './numbers.js';
-import { type ContenderName, ENGINES, type Problem, sizeText, type Unit } from './problem.js';
-import type { BenchRecord, RunRecord } from './record.js';
-import { inPhase, PHASES } from './report-overview.js';
-import { verdictText } from './report-text.js';
-import { type Row, rowsOf, showsMesos } from './rows.js';
-import { type Estimate, estimate, ratioText, samplesByProcess, SPREAD_LEGEND } from './spread.js';
+import { MESOS_SOURCE } from './mesos.js';
+import { digits } from './numbers.js';
+import { COLD_TITLE, hasPhases } from './phases.js';
+import { ENGINES, type Problem, sizeText } from './problem.js';
+import { type BenchRecord, isInterruption, type RunRecord } from './record.js';
+import { failureText, verdictText, warningsOf } from './report-text.js';
+import { type CaseFigures, casesIn, figuresOf, hasMesos, labelOf, runsByCase, tableOf } from './rows.js';
 
-const COLORS: Readonly<Record<ContenderName | 'mesos', string>> = {
-  native: '#1f6f8b',
-  typescript: '#e08e45',
-  'native-naive': '#8fbcca',
-  'typescript-naive': '#f0c9a4',
-  objects: '#b08fc7',
-  'mete-flow': '#1f6f8b',
-  'mesos-flow': '#e08e45',
-  demand: '#b08fc7',
-  uws: '#1f6f8b',
-  ws: '#e08e45',
-  memory: '#b08fc7',
-  worker: '#1f6f8b',
-  threads: '#7b8794',
-  cluster: '#0b6e4f',
-  'one-worker': '#7b8794',
-  'two-workers': '#0b6e4f',
-  'one-thread': '#b08fc7',
-  'two-threads': '#1f6f8b',
-  coreutils: '#b08fc7',
-  mawk: '#e08e45',
-  python: '#8fbcca',
-  xargs: '#0b6e4f',
-  lmdb: '#1f6f8b',
-  zookeeper: '#e08e45',
-  etcd: '#0b6e4f',
-  'image-store': '#1f6f8b',
-  umoci: '#e08e45',
-  agent: '#0b6e4f',
-  runc: '#e08e45',
-  mesos: '#9a9a9a',
-};
+const METHOD =
+  'Times are medians. The spread is half the range between the quartiles, or between the medians of processes. ' +
+  'A difference is within the noise if these ranges overlap, or if it is below 10 %. ' +
+  'A case has figures only if all contenders gave the same results.';
 
-function valueText(value: number, unit: Unit): string {
-  return unit === 'MB' ? `${digits(value)} MB` : shortDuration(value);
-}
+const note = (text: string): Part => ({ kind: 'text', text, tone: 'note' });
 
-function keyOf(runs: readonly RunRecord[]): { text: string; color: string }[] {
-  return [...new Set(runs.map((run) => run.contender))].map((contender) => {
-    return { text: `${contender}: ${CONTENDERS[contender].title}`, color: COLORS[contender] };
-  });
-}
-
-/** REQUIRES: the rows are all times, or all memory. */
-function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]): BarChart {
-  const groups = rows.map((row): BarGroup => {
-    const { unit } = row.metric;
-    const bars = row.cells.flatMap((cell, i): Bar[] => {
-      if (cell === null) return [];
-      const { contender } = runs[i]!;
-      const text = valueText(cell.medianMs, unit);
-      return [{ label: contender, value: cell.medianMs, text, color: COLORS[contender] }];
-    });
-    const { mesos } = row;
-    if (mesos !== null) {
-      bars.push({ label: 'Mesos', value: mesos.ms, text: valueText(mesos.ms, unit), color: COLORS.mesos });
-    }
-    return { label: row.name, bars };
-  });
-  const key = keyOf(runs);
-  if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
-  return { kind: 'bars', title, unit: rows[0]?.metric.unit === 'MB' ? 'MB' : 'ms', groups, key };
-}
-
-function rowOf(row: Row): Cell[] {
-  const { mesos, metric } = row;
-  const cells = row.cells.map((cell): Cell => {
-    if (cell === null) return null;
-    const hint = `${cell.count} samples by ${cell.by}; p99 ${valueText(cell.p99Ms, metric.unit)}`;
-    const value = [valueText(cell.medianMs, metric.unit), cell.spreadText, `(${cell.ratioText})`]
-      .filter(Boolean)
-      .join(' ');
-    return { value, hint, ...(cell.ratio === 1 ? { tone: 'best' } : {}) };
-  });
-  const theirs =
-    mesos === null
-      ? [null, null]
-      : [{ value: valueText(mesos.ms, metric.unit), hint: mesos.note }, times(mesos.ms / row.bestMs)];
-  return [{ value: row.name, hint: metric.title }, ...cells, ...theirs];
-}
-
-function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Row[]): Table {
-  const titles = ['step', ...runs.map((run) => run.contender), 'Mesos (another run)', 'Mesos / best'];
-  const theirs = mesosPeakRssMb(problem, runs[0]!.size);
-  const memory = runs.map((run) => `${digits(run.peakRssMb)} MB`);
-  return filledTable(titles, [
-    ...rows.map(rowOf),
-    ['peak memory', ...memory, theirs === null ? null : `${digits(theirs)} MB`, null],
-  ]);
-}
-
-/** A table without the columns that have no value. */
-function filledTable(titles: readonly string[], rows: readonly (readonly Cell[])[]): Table {
-  const isFilled = (_: unknown, column: number): boolean => rows.some((row) => row[column] !== null);
+function tablePart(title: string, figures: CaseFigures): Table {
+  const { head, lines } = tableOf(figures);
   return {
     kind: 'table',
-    columns: titles.filter(isFilled).map((title) => ({ title })),
-    rows: rows.map((row) => row.filter(isFilled)),
-  };
-}
+    title,
+    columns: [...head.map((name) => ({ title: name })), { title: 'what is timed', text: true }],
+    rows: lines.map(({ row, cells }): Cell[] => {
+      if (row === undefined) return [...cells, null];
 
-/** The charts and the table of one case. */
-function caseParts(title: string, problem: Problem, runs: readonly RunRecord[]): (BarChart | Table)[] {
-  const rows = rowsOf(problem, runs);
-  const byUnit = [rows.filter(({ metric }) => metric.unit !== 'MB'), rows.filter(({ metric }) => metric.unit === 'MB')];
-  const charts = byUnit.filter((some) => some.length > 0).map((some) => chartOf(title, runs, some));
-  return [...charts, tableOf(problem, runs, rows)];
-}
-
-function byCase(runs: readonly RunRecord[]): RunRecord[][] {
-  return [...new Set(runs.map((run) => run.case))].map((name) => runs.filter((run) => run.case === name));
-}
-
-/** The growth: for each step, and for memory, a chart by the number of agents. */
-function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
-  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): BarChart => {
-    const groups = byCase(runs).map((own): BarGroup => {
-      const bars = own.map((run): Bar => {
-        const value = valueOf(run) ?? NaN;
-        return { label: run.contender, value, text: valueText(value, unit), color: COLORS[run.contender] };
-      });
-      return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
-    });
-    return { kind: 'bars', title, unit, groups, key: keyOf(runs) };
-  };
-  const steps = Object.keys(problem.metrics).map((name) => chart(name, 'ms', (run) => estimateOf(run, name)?.median));
-  return [...steps, chart('peak memory', 'MB', (run) => run.peakRssMb)];
-}
-
-/** The growth: how many times as long the TypeScript engine takes; with only one engine, its times. */
-function growthTable(problem: Problem, runs: readonly RunRecord[]): Table {
-  const steps = Object.keys(problem.metrics);
-  const hasBoth = ENGINES.every((engine) => runs.some(({ contender }) => contender === engine));
-  const rows = byCase(runs).map((own): Cell[] => {
-    const cells = steps.map((step) => {
-      const [native = null, typescript = null] = ENGINES.map((engine) =>
-        estimateOf(
-          own.find((run) => run.contender === engine),
-          step,
-        ),
-      );
-      if (hasBoth) return native && typescript && ratioText(typescript, native);
-
-      const only = estimateOf(own[0], step);
-      return only && shortDuration(only.median);
-    });
-    return [sizeText(own[0]!.size), ...cells];
-  });
-  return filledTable([hasBoth ? 'TypeScript / native' : runs[0]!.contender, ...steps], rows);
-}
-
-function estimateOf(run: RunRecord | undefined, step: string): Estimate | null {
-  const found = run?.measurements.find(({ metric }) => metric === step);
-  return found === undefined ? null : estimate(samplesByProcess(found));
-}
-
-/** REQUIRES: there are runs. */
-function chartsAndTables(problem: Problem, runs: readonly RunRecord[]): (BarChart | Table)[] {
-  if (problem.name === 'growth') return [...growthCharts(problem, runs), growthTable(problem, runs)];
-
-  return byCase(runs).flatMap((own) => {
-    const size = sizeText(own[0]!.size);
-    if (problem.phaseNotes === undefined) return caseParts(`Medians of ${size}`, problem, own);
-    return PHASES.flatMap((phase) =>
-      caseParts(
-        `${size}, ${phase}`,
-        problem,
-        own.map((run) => inPhase(run, phase)),
-      ),
-    );
-  });
-}
-
-function sectionOf(problem: Problem, record: BenchRecord): Section {
-  const runs = record.runs.filter((run) => run.problem === problem.name);
-  const failed = record.failures.filter((failure) => failure.problem === problem.name);
-  const faults = failed.map(({ reason }): Part => {
-    return { kind: 'text', text: `Figures are invalid: ${reason}`, tone: 'bad' };
-  });
-  const warnings = runs.flatMap((run) =>
-    run.warnings.map((warning): Part => {
-      return { kind: 'text', text: `Warning, ${run.contender}, ${run.case}: ${warning}`, tone: 'note' };
+      const { group, title: timed } = row.metric;
+      return [...cells, group === undefined ? timed : `${group}: ${timed}`];
     }),
-  );
-  const parts = [...faults, ...(runs.length === 0 ? [] : chartsAndTables(problem, runs)), ...warnings];
-  return { id: problem.name, title: problem.title, about: problem.shape, parts };
+  };
 }
 
-/** Measurement conditions and their reliability. */
-function conditions(record: BenchRecord, problems: readonly Problem[]): Section {
-  const { before, after } = record.calibration;
-  const absent = record.absent.map(({ contender, reason }) => `Not run: ${contender}: ${reason}`);
-  const texts = [
-    `Bars and cells are medians on a logarithmic scale; ratios are to the best contender of the row.
-    The charts of a problem share their axis. Results of all contenders were equal before a figure was counted.`,
-    SPREAD_LEGEND.join(' '),
-    ...(showsMesos(record, problems) ? [MESOS_SOURCE] : []),
-    `Calibration before and after: sort 500k ${digits(before.sort500kMs)} and ${digits(after.sort500kMs)} ms;
-    2.5M reads ${digits(before.reads2500kMs)} and ${digits(after.reads2500kMs)} ms; 250k dependent reads
-    ${digits(before.dependentReads250kMs)} and ${digits(after.dependentReads250kMs)} ms.`,
-    ...absent,
+/** The gains of all steps; null if there is only one contender or one step. */
+function stepsChart(figures: CaseFigures): BarChart | null {
+  if (figures.runs.length === 1) return null;
+
+  const chart = gainsChart(
+    figures,
+    figures.rows.map((row) => ({ label: row.name, row })),
+  );
+  return chart.groups.length > 1 ? chart : null;
+}
+
+/** The page has begun with the answer and the times of the case that `isLead`. */
+function caseParts(problem: Problem, runs: readonly RunRecord[], isLead: boolean): Part[] {
+  const figures = figuresOf(problem, runs);
+  const chart = stepsChart(figures) ?? (isLead ? null : timesChart(figures));
+  const answer: Part = { kind: 'text', tone: 'finding', text: caseAnswer(figures) };
+  return [
+    ...(isLead ? [] : [answer]),
+    ...(chart === null || problem.name === 'growth' ? [] : [chart]),
+    tablePart(sizeText(runs[0]!.size), figures),
+    ...(hasPhases(problem) ? [tablePart(COLD_TITLE, figuresOf(problem, runs, 'cold'))] : []),
+    ...warningsOf(runs).map((warning) => note(capitalized(warning))),
   ];
-  return { id: 'conditions', title: 'Conditions', parts: texts.map((text) => ({ kind: 'text', text, tone: 'note' })) };
+}
+
+/** None for a problem that has not run. */
+function sectionsOf(problem: Problem, record: BenchRecord, lead: CaseFigures | null): Section[] {
+  const failures = record.failures
+    .filter((failure) => failure.problem === problem.name)
+    .map((failure): Part => {
+      return { kind: 'text', text: failureText(failure), tone: isInterruption(failure) ? 'note' : 'bad' };
+    });
+  const cases = runsByCase(problem, record);
+  const growth = problem.name === 'growth' && cases.length > 0 ? [growthChart(casesIn(record, [problem]))] : [];
+
+  const parts = [
+    ...failures,
+    ...growth,
+    ...cases.flatMap((runs) => caseParts(problem, runs, lead?.problem === problem)),
+  ];
+  return parts.length === 0 ? [] : [{ id: problem.name, title: problem.title, about: problem.shape, parts }];
 }
 
 function budgets(record: BenchRecord): Section[] {
@@ -225,19 +87,58 @@ function budgets(record: BenchRecord): Section[] {
   return [{ id: 'budgets', title: 'Budgets', parts }];
 }
 
-export function reportHtml(record: BenchRecord, problems: readonly Problem[]): string {
-  const { machine } = record;
+function factsOf({ version, commit, node, at, scale, cluster, sorters = [], machine }: BenchRecord): Facts {
+  const facts: Facts['facts'] = [
+    ['mete', commit === 'unknown' ? version : `${version}, commit ${commit}`],
+    ['Node', node],
+    ['when', at.replace(/T(\d\d:\d\d).*Z$/, ' $1 UTC')],
+    cluster === undefined ? ['sizes', scale] : ['cluster', JSON.stringify(cluster)],
+    ...sorters.map((sorter): [string, string] => ['sorter', sorterText(sorter)]),
+    ['machine', `${machine.cpu} × ${machine.cpus}, ${digits(machine.memoryMb)} MB`],
+    ['system', machine.system],
+  ];
+  return { kind: 'facts', facts };
+}
+
+function method(record: BenchRecord, cases: readonly CaseFigures[]): Section {
+  const { before, after } = record.calibration;
+  const explained = record.runs.filter(({ contender }) => !ENGINES.includes(contender));
+  const contenders = new Set(explained.map((run) => `${labelOf(run)}: ${CONTENDERS[run.contender].title}.`));
+  const texts = [
+    METHOD,
+    ...(contenders.size === 0 ? [] : [[...contenders].join(' ')]),
+    ...(cases.some(hasMesos) ? [`* ${MESOS_SOURCE}`] : []),
+    `Calibration before and after: sort 500k ${digits(before.sort500kMs)} and ${digits(after.sort500kMs)} ms;
+    2.5M reads ${digits(before.reads2500kMs)} and ${digits(after.reads2500kMs)} ms; 250k dependent reads
+    ${digits(before.dependentReads250kMs)} and ${digits(after.dependentReads250kMs)} ms.`,
+    ...record.absent.map(({ contender, reason }) => `Not run: ${contender}: ${reason}`),
+  ];
+  return { id: 'method', title: 'Method and machine', parts: [...texts.map(note), factsOf(record)] };
+}
+
+/** Of several cases: the gain of C++ in the main step of each, or else the times of the last. */
+function summaryChart(cases: readonly CaseFigures[]): BarChart | undefined {
+  const compared = cases.filter(comparesEngines);
+  if (compared.length === 0) return cases.length === 0 ? undefined : timesChart(cases.at(-1)!);
+
+  const isOneProblem = cases.every(({ problem }) => problem === cases[0]!.problem);
+  const steps = compared.map(({ problem, runs: [run], mainRows }) => {
+    const size = Object.entries(run!.size).filter(([name, value]) =>
+      cases.some(({ runs }) => runs[0]!.size[name] !== value),
+    );
+    const label = isOneProblem && size.length > 0 ? sizeText(Object.fromEntries(size)) : `${problem.name} ${run!.case}`;
+    return { label, row: mainRows[0]! };
+  });
+  return gainsChart(compared[0]!, steps);
+}
+
+export function reportHtml(record: BenchRecord, problems: readonly Problem[], isOverview = false): string {
+  const cases = casesIn(record, problems);
+  const lead = leadOf(cases, isOverview);
   return reportPage({
-    title: `mete benchmarks, ${record.commit}`,
-    facts: [
-      ['mete', `${record.version}, commit ${record.commit}`],
-      ['Node', record.node],
-      ['at', record.at],
-      record.cluster === undefined ? ['sizes', record.scale] : ['cluster', JSON.stringify(record.cluster)],
-      ...(record.sorters ?? []).map((sorter): [string, string] => ['sorter', sorterText(sorter)]),
-      ['machine', `${machine.cpu} × ${machine.cpus}, ${digits(machine.memoryMb)} MB`],
-      ['system', machine.system],
-    ],
-    sections: [conditions(record, problems), ...problems.map((one) => sectionOf(one, record)), ...budgets(record)],
+    title: `mete bench · ${problems.length === 1 || isOverview ? problems[0]!.title : `${problems.length} problems`}`,
+    answer: overallAnswer(cases, record, isOverview),
+    chart: lead === null ? summaryChart(cases) : timesChart(lead),
+    sections: [...problems.flatMap((one) => sectionsOf(one, record, lead)), ...budgets(record), method(record, cases)],
   });
 }

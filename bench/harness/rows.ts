@@ -1,61 +1,127 @@
-/** The table of one case: a row per step, a cell per contender. Terminal and HTML report share it. */
-import { mesosFigure } from './mesos.js';
-import type { Metric, Problem } from './problem.js';
+/** The figures of one case: a row per step, a cell per contender. Answer, terminal and page share them. */
+import { groupBy } from '../../src/base/group-by.js';
+import { CONTENDERS } from './contenders.js';
+import { mesosFigure, mesosPeakRssMb } from './mesos.js';
+import { amountText } from './numbers.js';
+import { hasPhases, inPhase, type Phase } from './phases.js';
+import { type ContenderName, ENGINES, type Metric, type Problem } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
-import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from './spread.js';
-
-export interface Cell {
-  readonly medianMs: number;
-  readonly p99Ms: number;
-  readonly count: number;
-  readonly by: 'hand' | 'tinybench';
-  /** Relative to the best median of the row. */
-  readonly ratio: number;
-  /** The ratio with the mark for noise, and the spread of the samples, as texts. */
-  readonly ratioText: string;
-  readonly spreadText: string;
-}
+import { type Estimate, estimate, type Gain, gainOf, gainText, samplesByProcess, spreadText } from './spread.js';
 
 export interface Row {
   readonly name: string;
   readonly metric: Metric;
   /** In the order of the runs; null if a contender does not have the step. */
-  readonly cells: readonly (Cell | null)[];
-  readonly bestMs: number;
-  readonly mesos: { readonly ms: number; readonly note: string } | null;
+  readonly cells: readonly (Estimate | null)[];
+  readonly mesosMs: number | null;
 }
 
-export function rowsOf(problem: Problem, runs: readonly RunRecord[]): Row[] {
-  const size = runs[0]?.size ?? {};
-  return Object.entries(problem.metrics).flatMap(([name, metric]) => {
-    const found = runs.map((run) => run.measurements.find((one) => one.metric === name) ?? null);
-    const medians = found.flatMap((one) => (one === null ? [] : [one.median]));
-    if (medians.length === 0) return [];
-    const bestMs = Math.min(...medians);
-    const estimates = found.map(
-      (one): Estimate | null => one && { ...estimate(samplesByProcess(one)), median: one.median },
-    );
-    const best = estimates.find((one) => one?.median === bestMs)!;
-    const cells = found.map((one, i) => {
-      if (one === null) return null;
-
-      const texts = { ratioText: ratioText(estimates[i]!, best), spreadText: spreadText(estimates[i]!) };
-      return {
-        medianMs: one.median,
-        p99Ms: one.p99,
-        count: one.count,
-        by: one.by,
-        ratio: one.median / bestMs,
-        ...texts,
-      };
-    });
-    return [{ name, metric, cells, bestMs, mesos: mesosFigure(problem, size, name) }];
-  });
+export interface CaseFigures {
+  readonly problem: Problem;
+  /** The first two are compared. */
+  readonly runs: readonly RunRecord[];
+  readonly rows: readonly Row[];
+  /** The rows that the answer is about; at least one. */
+  readonly mainRows: readonly Row[];
 }
 
-/** Whether a report shows a figure of Mesos, and so must name its source. */
-export function showsMesos({ runs }: BenchRecord, problems: readonly Problem[]): boolean {
-  return problems.some((problem) => {
-    return runs.some((run) => run.problem === problem.name && rowsOf(problem, [run]).some((row) => row.mesos !== null));
+function estimateOf({ measurements }: RunRecord, step: string): Estimate | null {
+  const found = measurements.find(({ metric }) => metric === step);
+  return found === undefined ? null : { ...estimate(samplesByProcess(found)), median: found.median };
+}
+
+/** The rivals of a problem come first; without them, the contenders that are fastest in its main step. */
+function inOrder(problem: Problem, runs: readonly RunRecord[]): RunRecord[] {
+  const rivals = (problem.rivals ?? ENGINES).flatMap((name) => runs.filter(({ contender }) => contender === name));
+  if (rivals.length === 2) return [...new Set([...rivals, ...runs])];
+
+  const step = Object.keys({ ...problem.mainSteps, ...problem.metrics }).find((name) =>
+    runs.some((run) => estimateOf(run, name)),
+  );
+  const costOf = (run: RunRecord): number => estimateOf(run, step!)?.median ?? Number.MAX_VALUE;
+  return runs.toSorted((a, b) => costOf(a) - costOf(b));
+}
+
+/** REQUIRES: the runs are of one case, and have measured a step. */
+export function figuresOf(problem: Problem, given: readonly RunRecord[], phase: Phase = 'warm'): CaseFigures {
+  const runs = inOrder(problem, hasPhases(problem) ? given.map((run) => inPhase(run, phase)) : given);
+  const rows = Object.entries(problem.metrics).flatMap(([name, metric]): Row[] => {
+    const cells = runs.map((run) => estimateOf(run, name));
+    if (cells.every((cell) => cell === null)) return [];
+    return [{ name, metric, cells, mesosMs: mesosFigure(problem, runs[0]!.size, name)?.ms ?? null }];
   });
+
+  const main = Object.keys(problem.mainSteps).flatMap((step) => rows.filter(({ name }) => name === step));
+  return { problem, runs, rows, mainRows: main.length > 0 ? main : rows.slice(0, 1) };
+}
+
+/** The runs of each case of a problem that has figures. */
+export function runsByCase(problem: Problem, record: BenchRecord): RunRecord[][] {
+  const runs = record.runs.filter((run) => run.problem === problem.name && run.measurements.length > 0);
+  return [...groupBy(runs, (run) => run.case).values()];
+}
+
+export function casesIn(record: BenchRecord, problems: readonly Problem[]): CaseFigures[] {
+  return problems.flatMap((problem) => runsByCase(problem, record).map((runs) => figuresOf(problem, runs)));
+}
+
+/** A stored record may have contenders that this version does not know. */
+export function labelOf({ contender }: { readonly contender: ContenderName }): string {
+  return CONTENDERS[contender]?.label ?? contender;
+}
+
+/** Of the first contender against the second; null unless both have the step. */
+export function gainIn({ cells: [own, other] }: Row): Gain | null {
+  return own && other ? gainOf(own, other) : null;
+}
+
+export function hasMesos({ rows }: CaseFigures): boolean {
+  return rows.some(({ mesosMs }) => mesosMs !== null);
+}
+
+export interface CaseTable {
+  readonly head: readonly string[];
+  /** Without `row`: the peak memory. */
+  readonly lines: readonly { readonly row?: Row; readonly cells: readonly string[] }[];
+}
+
+/** The two compared contenders with their ratio and its spread, then the others. Empty columns are left out. */
+export function tableOf({ problem, runs, rows }: CaseFigures): CaseTable {
+  const arrange = (name: string, own: readonly string[], gain: string, spread: string, mesos: string): string[] => {
+    return [name, ...own.slice(0, 2), gain, spread, ...own.slice(2), mesos];
+  };
+
+  const steps = rows.map((row) => {
+    const { name, metric, cells, mesosMs } = row;
+    const text = (value: number | null | undefined): string =>
+      typeof value === 'number' ? amountText(value, metric.unit) : '';
+    const gain = gainIn(row);
+    const compared = cells.slice(0, 2).filter((cell) => cell !== null);
+    const spread = compared.length === 0 ? '' : spreadText(...compared);
+    const times = cells.map((cell) => text(cell?.median));
+    return {
+      row,
+      cells: arrange(name, times, gain === null ? '' : gainText(gain, metric.unit === 'MB'), spread, text(mesosMs)),
+    };
+  });
+
+  const ofMesos = mesosPeakRssMb(problem, runs[0]!.size);
+  const peaks = runs.map(({ peakRssMb }) => amountText(peakRssMb, 'MB'));
+  const lines = [
+    ...steps,
+    { cells: arrange('peak memory', peaks, '', '', ofMesos === null ? '' : amountText(ofMesos, 'MB')) },
+  ];
+
+  const labels = runs.map(labelOf);
+  const isFilled = (_: string, column: number): boolean => lines.some(({ cells }) => cells[column] !== '');
+  return {
+    head: arrange(
+      'step',
+      labels,
+      labels.length > 2 ? labels.slice(0, 2).join(' vs ') : `${labels[0]} is`,
+      'spread',
+      'Mesos *',
+    ).filter(isFilled),
+    lines: lines.map((line) => ({ ...line, cells: line.cells.filter(isFilled) })),
+  };
 }

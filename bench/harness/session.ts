@@ -6,9 +6,9 @@ import { fork } from 'node:child_process';
 import { hasBudget, readBudgets } from './budgets.js';
 import { CONTENDERS, missingReason } from './contenders.js';
 import { type BenchOptions, gridOf } from './options.js';
-import { firstDifference, mergeOutcomes, type Outcome } from './measure-case.js';
+import { firstDifference, JOB_FLAG, mergeOutcomes, type Outcome } from './measure-case.js';
 import type { Case, ContenderName, Problem, Scale, Size } from './problem.js';
-import { type Absence, type Failure, type RunRecord, runRecord } from './record.js';
+import { type Absence, type Failure, INTERRUPTED, type RunRecord, runRecord } from './record.js';
 import type { Result } from './run.js';
 
 /** The job of a child process. */
@@ -24,9 +24,6 @@ export interface Job {
 
 /** The response of a child process. */
 export type JobResult = { readonly outcome: Outcome } | { readonly error: string };
-
-/** First argument of a child process. */
-export const JOB_FLAG = '--play';
 
 /** Runs one job, usually in another process. */
 export type Runner = (job: Job) => Promise<JobResult>;
@@ -85,9 +82,28 @@ function contendersOf(problem: Problem, one: Case, options: BenchOptions, absent
   });
 }
 
-export async function findAbsent(contenders: readonly ContenderName[]): Promise<Absence[]> {
+/** The contenders take turns, so that a busy time of the machine does not hit only one of them. */
+function turnsOf(contenders: readonly ContenderName[], one: Case, options: BenchOptions): ContenderName[] {
+  return Array.from({ length: options.processes ?? one.processes ?? 1 }, () => contenders).flat();
+}
+
+export type PlannedJob = Pick<Job, 'problem' | 'size' | 'contender'>;
+
+/** The jobs of a session, in order. */
+export function plannedJobs(options: BenchOptions, absent: readonly Absence[]): PlannedJob[] {
+  return options.problems.flatMap((problem) =>
+    casesOf(problem, options).flatMap((one) => {
+      const turns = turnsOf(contendersOf(problem, one, options, absent), one, options);
+      return turns.map((contender) => ({ problem: problem.name, size: one.size, contender }));
+    }),
+  );
+}
+
+/** The selected contenders that this machine cannot run. */
+export async function findAbsent(options: BenchOptions): Promise<Absence[]> {
+  const needed = options.contenders.filter((name) => options.problems.some(({ contenders }) => name in contenders));
   const absent: Absence[] = [];
-  for (const contender of contenders) {
+  for (const contender of needed) {
     const reason = await missingReason(contender);
     if (reason !== null) absent.push({ contender, reason });
   }
@@ -110,10 +126,8 @@ async function runCase(
   const outcomes = new Map(contenders.map((contender) => [contender, [] as Outcome[]]));
   const fail = (reason: string): void => void found.failures.push({ problem: problem.name, case: one.name, reason });
 
-  // The contenders take turns, so that a busy time of the machine does not hit only one of them.
-  const turns = Array.from({ length: options.processes ?? one.processes ?? 1 }, () => contenders).flat();
   let first: { contender: ContenderName; results: readonly Result[] } | null = null;
-  for (const contender of turns) {
+  for (const contender of turnsOf(contenders, one, options)) {
     const answer = await runner({ problem: problem.name, size, contender, scale, repeats, warmUps, input });
     if (stop?.aborted) return;
     if ('error' in answer) return fail(`${contender}: ${answer.error}`);
@@ -140,16 +154,16 @@ export async function runSession(
   runner: Runner,
   show: (problem: Problem, one: Case, runs: readonly RunRecord[]) => void,
   stop?: AbortSignal,
+  absent?: Absence[],
 ): Promise<Findings> {
-  const needed = options.contenders.filter((name) => options.problems.some(({ contenders }) => name in contenders));
-  const found: Findings = { runs: [], absent: await findAbsent(needed), failures: [] };
+  const found: Findings = { runs: [], absent: absent ?? (await findAbsent(options)), failures: [] };
   for (const problem of options.problems) {
     for (const one of casesOf(problem, options)) {
       if (contendersOf(problem, one, options, []).length === 0) continue;
       const before = found.runs.length;
       if (!stop?.aborted) await runCase(problem, one, options, runner, found, stop);
       if (stop?.aborted) {
-        found.failures.push({ problem: problem.name, case: one.name, reason: `interrupted by ${String(stop.reason)}` });
+        found.failures.push({ problem: problem.name, case: one.name, reason: `${INTERRUPTED} ${String(stop.reason)}` });
         return found;
       }
       show(problem, one, found.runs.slice(before));

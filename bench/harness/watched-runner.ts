@@ -2,7 +2,8 @@
 import { sleep } from '../../src/base/wait.js';
 import { processorTimes } from '../../src/sim/load/system-limits.js';
 import { sizeText } from './problem.js';
-import type { Runner } from './session.js';
+import { Progress } from './progress.js';
+import type { PlannedJob, Runner } from './session.js';
 
 const INTERVAL_MS = 5000;
 
@@ -22,23 +23,13 @@ export async function isMachineBusy(): Promise<boolean> {
   return (after.busyMs - before.busyMs) / (after.allMs - before.allMs) >= BUSY_SHARE;
 }
 
-/** Names the work on standard error, and then its duration every few seconds. */
-export async function withProgress<T>(name: string, work: () => Promise<T>): Promise<T> {
-  const startMs = performance.now();
-  console.error(`measuring ${name}`);
-  const timer = setInterval(
-    () => console.error(`  for ${Math.round((performance.now() - startMs) / 1000)} s`),
-    INTERVAL_MS,
-  );
-  try {
-    return await work();
-  } finally {
-    clearInterval(timer);
-  }
+function nameOf({ problem, contender, size }: PlannedJob): string {
+  return `${problem}, ${contender}: ${sizeText(size)}`;
 }
 
 /** The machine is checked before and after jobs, at most every few seconds. */
-export function watchedRunner(runner: Runner): Runner {
+export function watchedRunner(runner: Runner, jobs: readonly PlannedJob[]): Runner {
+  const progress = new Progress(jobs.map(nameOf));
   let checkedMs = -Infinity;
   let isBusy = false;
   const check = async (): Promise<boolean> => {
@@ -51,7 +42,7 @@ export function watchedRunner(runner: Runner): Runner {
 
   return async (job) => {
     const wasBusy = await check();
-    const result = await withProgress(`${job.problem}, ${job.contender}: ${sizeText(job.size)}`, () => runner(job));
+    const result = await progress.during(nameOf(job), () => runner(job));
     if ('error' in result || !(wasBusy || (await check()))) return result;
 
     return { outcome: { ...result.outcome, warnings: [...result.outcome.warnings, BUSY_WARNING] } };

@@ -1,6 +1,6 @@
 /** Number formats of units, and tick steps of their axes. */
 
-/** `ms`, `bytes`, `share`, '' or the text after the number. */
+/** `ms`, `bytes`, `share`, `×`, '' or the text after the number. */
 export type Unit = string;
 
 /** A displayed unit: its size in the given unit, its suffix, and the usual tick steps. */
@@ -32,6 +32,7 @@ const DISPLAY_UNITS: Readonly<Record<string, readonly (DisplayUnit & { readonly 
     { from: 1e3, per: 1e3, suffix: ' kB', steps: DECIMAL_STEPS },
     { from: 0, per: 1, suffix: ' B', steps: DECIMAL_STEPS },
   ],
+  '×': [{ from: 0, per: 1, suffix: '×', steps: DECIMAL_STEPS }],
   share: [{ from: 0, per: 0.01, suffix: ' %', steps: DECIMAL_STEPS }],
 };
 

@@ -35,9 +35,37 @@ test('a slower run on a busier machine decides nothing', () => {
 test('a failed or missing run does not pass', () => {
   const failures = [{ problem: 'toy', case: 'large', reason: 'interrupted by SIGINT' }];
 
-  assert.equal(gate({ ...timed(10), failures }), '1 FAILED: B: toy has failed: interrupted by SIGINT');
+  assert.equal(
+    gate({ ...timed(10), failures }),
+    '1 FAILED: B was interrupted by SIGINT in toy; its finished cases are compared',
+  );
   assert.equal(gate(recordOf([])), '1 FAILED: B lacks toy, native: 2 things');
   assert.match(gate(timed(10), 0.2, recordOf([])), /^1 .*no figure in common/);
+});
+
+function printed(baseline, later, threshold: number | null = null): string {
+  const lines: string[] = [];
+  compareRecords(sideOf('old', baseline), sideOf('new', later), threshold, [toy], (line) => lines.push(line));
+  return lines.join('\n').replace(/^[^]*?\n\n/, (answer) => `${answer.trim().replaceAll('\n', ' ')}\n`);
+}
+
+test('the answer comes first, and claims no difference that single runs or the noise could explain', () => {
+  const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => timed(factor * ms));
+  assert.match(
+    printed(runs(1), runs(1.5)),
+    /^new is worse than old in "count" of toy with C\+\+ \(15 ms instead of 10 ms\)\.\n/,
+  );
+  assert.match(printed(runs(1), runs(0.5)), /^new is better than old/);
+  assert.match(printed(runs(1), runs(1.03)), /^new does not differ from old beyond the noise/);
+  assert.match(printed(timed(9, 10, 11), timed(19, 20, 21)), /^One run cannot tell new from old[^]*may be noise$/);
+  assert.match(printed(runs(1), runs(1.5), 0.2), /^The gate of 20% fails: "count" of toy with C\+\+ is 50% worse/);
+});
+
+test('what only one side has is named, and a new case fails no gate', () => {
+  const more = recordOf([runOf('native', 'small', [10]), runOf('typescript', 'small', [10])]);
+  assert.match(printed(timed(10), more), /^only B has toy, typescript: 2 things$/m);
+  assert.match(printed(more, timed(10)), /^warning: B lacks toy, typescript: 2 things$/m);
+  assert.match(gate(more), /^0 passed/);
 });
 
 test('a threshold needs its percent sign', () => {

@@ -4,14 +4,17 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { alternate, capacityTable, durationText } from '../../bench/curves/capacity.js';
+import { alternate, capacityAnswer, capacityTable, durationText } from '../../bench/curves/capacity.js';
 import { curvesChart } from '../../bench/curves/chart.js';
 import { climb } from '../../bench/curves/curves.js';
 import { readCurveOptions } from '../../bench/curves/options.js';
 import { PATHS } from '../../bench/curves/paths.js';
-import { curveOf, summaryTable } from '../../bench/curves/points.js';
+import { curveOf, summaryAnswer, summaryTable } from '../../bench/curves/points.js';
+import { markdownTable } from '../../bench/harness/markdown.js';
 import { RemoteSubject } from '../../bench/curves/remote-subject.js';
 import { Pacer } from '../../bench/curves/slice.js';
+
+const markdownOf = ({ head, rows }) => markdownTable(head, rows);
 
 test('a point has the spread of its runs, and the table the rates of the worst and the best', () => {
   const { paths } = readCurveOptions(['--path', 'jobs', '--rate', '100', '--steps', '3']);
@@ -26,7 +29,8 @@ test('a point has the spread of its runs, and the table the rates of the worst a
   const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master'), run(400, 50)];
 
   assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, { median: 20, low: 10, high: 90, count: 3 });
-  assert.match(summaryTable(runs, paths), /\| 100\/s, 20 ms \(best run: ≥ 400\/s\) \|$/);
+  assert.match(summaryAnswer(runs, paths), /: mete held 100 jobs a second in every run, with a p99 of 20 ms\.$/);
+  assert.match(markdownOf(summaryTable(runs, paths)), /\| 100\/s, 20 ms \(best run: ≥ 400\/s\) \|$/);
   assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 2);
 });
 
@@ -85,17 +89,26 @@ test('contenders alternate, and a capacity that the generator limits is a lower 
   await alternate(players, JOBS, readCurveOptions([], 'capacity'));
 
   assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnr'.repeat(2));
-  assert.deepEqual(capacityTable(runs, [JOBS]).split('\n').slice(2), [
-    '| Single stored jobs with TLS | 900/s ±30% | ≥ 2,000/s ±0% |',
-    '| … at 80/s: p50, p99, CPU time | 2 ms, 30 ms, 4 ms | 2 ms, 30 ms, 4 ms |',
-  ]);
+  assert.match(
+    capacityAnswer(runs, [JOBS]),
+    /^Single stored jobs with TLS: mete starts [\d,]+ jobs a second\. For comparison/,
+  );
+  assert.deepEqual(
+    markdownOf(capacityTable(runs, [JOBS]))
+      .split('\n')
+      .slice(2),
+    [
+      '| Single stored jobs with TLS | 900/s ±30% | ≥ 2,000/s ±0% |',
+      '| … at 80/s: p50, p99, CPU time | 2 ms, 30 ms, 4 ms | 2 ms, 30 ms, 4 ms |',
+    ],
+  );
 });
 
 test('a latency is the median of its turns, unless half of them did not hold the rate', () => {
   const turn = (p99Ms, outcome) => ({ path: 'jobs', contender: 'native', rate: 80, p99Ms, verdict: { outcome } });
   const turns = [turn(900, 'master'), turn(20, 'held'), turn(30, 'held')];
-  assert.match(capacityTable(turns, [JOBS]), /\| \?, 30 ms, \? \|$/);
-  assert.match(capacityTable(turns.slice(0, 2), [JOBS]), /\| not held \|$/);
+  assert.match(markdownOf(capacityTable(turns, [JOBS])), /\| \?, 30 ms, \? \|$/);
+  assert.match(markdownOf(capacityTable(turns.slice(0, 2), [JOBS])), /\| not held \|$/);
 });
 
 function subjectOf(t, path, contender): RemoteSubject {

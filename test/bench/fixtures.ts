@@ -2,6 +2,8 @@
 import type { Measurement, Outcome } from '../../bench/harness/measure-case.js';
 import { type ContenderName, ms, problem, type Problem } from '../../bench/harness/problem.js';
 import type { BenchRecord, RunRecord } from '../../bench/harness/record.js';
+import { caseText, closingText } from '../../bench/harness/report-text.js';
+import { runsByCase } from '../../bench/harness/rows.js';
 import { summarize } from '../../bench/harness/statistics.js';
 
 export const toy: Problem = problem<{ things: number }>({
@@ -10,6 +12,7 @@ export const toy: Problem = problem<{ things: number }>({
   shape: 'Counts things.',
   parameters: { things: 'how many' },
   metrics: { count: ms('count them'), again: ms('count them again') },
+  mainSteps: { count: 'counting' },
   scales: {
     tiny: [{ name: 'large', size: { things: 1 } }],
     quick: [
@@ -68,4 +71,13 @@ export function recordOf(runs: readonly RunRecord[]): BenchRecord {
     failures: [],
     verdicts: [{ problem: 'toy', budget: 'twins', ratio: 0.5, range: [0, 1], kept: true }],
   };
+}
+
+/** What a terminal of 80 columns shows for the runs of one problem. */
+export function textOf(shown: Problem, record: BenchRecord, isOverview = true): string {
+  const layout = { terminal: { isTerminal: true, columns: 80 }, isOverview, isTitleFirst: false };
+  const cases = runsByCase(shown, record).map((runs) =>
+    caseText(shown, { name: runs[0].case, size: runs[0].size }, runs, layout),
+  );
+  return [...cases, closingText(record, [shown], layout)].join('\n');
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Budget, checkBudgets, hasBudget } from '../../bench/harness/budgets.js';
-import { duration, times } from '../../bench/harness/numbers.js';
+import { duration, factorText } from '../../bench/harness/numbers.js';
 import { type BenchOptions, gridOf, readOptions } from '../../bench/harness/options.js';
 import { measureCase } from '../../bench/harness/measure-case.js';
 import type { Problem } from '../../bench/harness/problem.js';
@@ -10,8 +10,9 @@ import { recordFaults } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
 import { caseText, closingText } from '../../bench/harness/report-text.js';
 import { casesOf, type Job, type JobResult, runSession } from '../../bench/harness/session.js';
-import { estimate, ratioText, spreadText } from '../../bench/harness/spread.js';
+import { estimate, gainOf, gainText, spreadText } from '../../bench/harness/spread.js';
 import { quantile, thinned } from '../../bench/harness/statistics.js';
+import { PIPE } from '../../src/clients/cli/result-text.js';
 import { PROBLEMS } from '../../bench/problems.js';
 import { outcomeOf, recordOf, runOf, toy } from './fixtures.js';
 
@@ -62,14 +63,16 @@ test('with several processes the contenders take turns, and their samples are ke
   assert.deepEqual(recordFaults(recordOf(runs)), []);
 });
 
-test('a ratio is marked if it is within the noise, or if the samples are too few', () => {
+test('a ratio is claimed only beyond the noise, and with enough samples', () => {
   const steady = estimate([[10, 10, 11, 11, 10, 90]]);
-  assert.equal(ratioText(estimate([[30, 31, 33]]), steady), '3x');
-  assert.equal(ratioText(estimate([[9, 40, 70]]), steady), '~3.8x');
-  assert.equal(ratioText(estimate([[11.3, 11.3, 11.3]]), steady), '~1.1x');
-  assert.equal(ratioText(estimate([[77]]), steady), '?7.3x');
+  const against = (...processes: number[][]): string => gainText(gainOf(steady, estimate(processes)));
+  assert.equal(against([30, 31, 33]), '3× as fast');
+  assert.equal(against([5, 5, 5]), '2.1× as slow');
+  assert.equal(against([9, 40, 70]), 'within noise');
+  assert.equal(against([11.3, 11.3, 11.3]), 'within noise');
+  assert.equal(against([77]), 'too few samples');
   const slow = [77, 77, 77];
-  assert.equal(ratioText(estimate([slow, slow, slow, slow, [10, 10, 10]]), steady), '~7.3x', 'one process was as fast');
+  assert.equal(against(slow, slow, slow, slow, [10, 10, 10]), 'within noise', 'one process was as fast');
   assert.deepEqual([spreadText(steady), spreadText(estimate([[77]]))], ['±5%', '']);
 });
 
@@ -205,15 +208,15 @@ test('the report has every problem with chart and table, and is self-contained',
 test('the report shows the failure of a case instead of its figures', () => {
   const failures = [{ problem: 'toy', case: 'small', reason: 'they differ' }];
   const html = reportHtml({ ...recordOf([]), failures }, [toy]);
-  assert.match(html, /Figures are invalid: they differ/);
+  assert.match(html, /1 case failed\.[^]*FAILED toy small: they differ/);
   assert.match(closingText({ ...recordOf([]), failures }, []), /FAILED toy small: they differ/);
 });
 
-test('the table shows medians, ratios to the best of the row, work counters and warnings', () => {
+test('the table shows medians, their ratio, work counters and warnings', () => {
   const runs = [runOf('typescript', 'small', [2, 4, 9]), { ...runOf('objects', 'small', [8]), warnings: ['coarse'] }];
-  const text = caseText(toy, toy.scales.quick[0]!, runs);
-  assert.match(text, /typescript +objects/);
-  assert.match(text, /count +4 ms +±88% +1x +8 ms +\?2x/);
+  const text = caseText(toy, toy.scales.quick[0]!, runs, { terminal: PIPE, isOverview: false, isTitleFirst: false });
+  assert.match(text, /TypeScript +object model/);
+  assert.match(text, /count +4 ms +8 ms +too few samples$/m);
   assert.match(text, /work of typescript: 1 cycles, 10 visits/);
   assert.match(text, /warning, objects: coarse/);
 });
@@ -280,8 +283,8 @@ test('figures have three digits, and switch to a larger unit if they are too lon
   assert.equal(duration(12_345, 'ms'), '12,345 ms');
   assert.equal(duration(70_000, 'us'), '70,000 ms');
   assert.equal(duration(700_000, 'ns'), '700 s');
-  assert.equal(times(0.5), '0.5x');
-  assert.equal(times(1234.5), '1,235x');
+  assert.equal(factorText(3.14), '3.1');
+  assert.equal(factorText(1234.5), '1,235');
 });
 
 test('quantiles interpolate between samples, and thinning keeps the ends', () => {

@@ -7,9 +7,9 @@ import { type BenchOptions, readOptions } from '../../bench/harness/options.js';
 import type { ContenderName, Problem } from '../../bench/harness/problem.js';
 import type { BenchRecord, RunRecord } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
-import { overviewText } from '../../bench/harness/report-overview.js';
 import { summarize } from '../../bench/harness/statistics.js';
 import overview from '../../bench/allocator/overview/scenario.js';
+import { textOf } from './fixtures.js';
 import resources from '../../bench/allocator/resources/scenario.js';
 
 function optionsOf(...args: string[]): BenchOptions {
@@ -44,35 +44,42 @@ test('without a selection only the overview runs, and with --html the growth', (
   for (const flag of ['--all', '--quick']) assert.deepEqual(names(flag), ['overview', 'growth', 'resources']);
 });
 
-test('the table has 80 columns, cold and warm apart, and marks the figures of Mesos', () => {
-  const native = runsOf(overview, 'native', [999.4, 50, 50, 0.002, 0.002, 0.002]);
-  const runs = [...native, ...runsOf(overview, 'typescript', [12_345, 9, 9, 0.009, 0.01, 0.011])];
-  const text = overviewText(overview, recordOf(runs));
+const BOTH = [
+  ...runsOf(overview, 'native', [999.4, 50, 50, 0.002, 0.002, 0.002]),
+  ...runsOf(overview, 'typescript', [12_345, 9, 9, 0.009, 0.01, 0.011]),
+];
+
+test('the overview begins with the answer for a cluster in use, and has one table of 80 columns', () => {
+  const text = textOf(overview, recordOf(BOTH));
+  assert.match(
+    text.replaceAll('\n', ' '),
+    /^C\+\+ is 5 times as fast as TypeScript on a cluster in use: .* 2 µs instead of 10 µs/,
+  );
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
-  assert.match(text, /\n {2}add agents +999 ms +12\.3 s +\?12\.4x +2 µs +10 µs +5x +±10% +905 ms\n/);
-  assert.match(text, /Mesos \*\n[^]*\n\* From another run/);
+  assert.match(text, /\n {2}add agents +2 µs +10 µs +5× as fast +±10% +905 ms\n/);
+  assert.match(text, /Mesos \*\n[^]*\*\sMesos'\sown\sbenchmarks,\sfrom\sanother\srun/);
+  assert.doesNotMatch(text, /999 ms/);
+});
+
+test('as a named problem, the overview also shows the cold times', () => {
+  assert.match(
+    textOf(overview, recordOf(BOTH), false),
+    /\nCold: [^]*\n {2}add agents +999 ms +12\.3 s +too few samples/,
+  );
 });
 
 test('without the native engine the table has the other one, and the reason', () => {
   const absent = [{ contender: 'native' as const, reason: 'no compiler' }];
-  const text = overviewText(overview, recordOf(runsOf(overview, 'typescript', [8, 4]), { absent }));
-  assert.match(text, /add agents +– +8 ms +– +– +4 ms +– [^]*not run: native: no compiler/);
+  const text = textOf(overview, recordOf(runsOf(overview, 'typescript', [8, 4]), { absent }));
+  assert.match(text, /^With TypeScript on a cluster in use, a round of offers takes 4 ms/);
+  assert.match(text, /add agents +4 ms +905 ms[^]*not run: native: no compiler/);
 });
 
-test('the report draws the cold and the warm steps, and the growth to a million agents', () => {
-  const runs = [...runsOf(overview, 'native', [80_000, 4]), ...runsOf(growth, 'native', [5])];
-  const html = reportHtml(recordOf(runs), [overview, growth]);
-  for (const part of [', cold', ', warm', '>1,000,000 agents<']) assert.ok(html.includes(part), part);
-  // The tables have the figures of the charts, not medians of both phases.
-  const tables = html.split('<section id="growth">')[0]!.match(/<table>.*?<\/table>/gs) ?? [];
-  assert.deepEqual(
-    tables.map((table) => /(\d+) m?s \(1x\)/.exec(table)?.[1]),
-    ['80', '4'],
-  );
-  const axes = html
-    .split('<section id="growth">')[0]!
-    .match(/<svg .*?<rect/gs)!
-    .map((svg) => svg.match(/<text [^>]*class="tick">.*?</g));
-  assert.equal(axes.length, 2);
-  assert.deepEqual(axes[0], axes[1], 'cold and warm share an axis');
+test('the page opens with the answer and one chart, and ends with the machine', () => {
+  const html = reportHtml(recordOf([...BOTH, ...runsOf(growth, 'native', [5])]), [overview, growth], true);
+  const [header, rest] = html.split('</header>');
+  assert.match(header, /class="answer">C\+\+ is 5 times as fast as TypeScript on a cluster in use/);
+  assert.match(header, /<figcaption>[^<]*: 1,000 agents, 100 frameworks</);
+  assert.equal(header.split('<svg').length, 2);
+  assert.match(rest, /<caption>Cold: [^]*>999 ms<[^]*>1,000,000 agents<[^]*<h2>Method and machine/);
 });

@@ -6,13 +6,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { measureCase, type Outcome } from '../../bench/harness/measure-case.js';
 import { readOptions } from '../../bench/harness/options.js';
-import { overviewText } from '../../bench/harness/report-overview.js';
 import { recordFaults } from '../../bench/harness/record.js';
 import { runSession } from '../../bench/harness/session.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { parseResources } from '../../src/resources/parse-text.js';
-import { recordOf } from './fixtures.js';
+import { recordOf, textOf } from './fixtures.js';
 
 /** Runs all available engines in this process; returns the table, and the number of offers of each step. */
 async function bench(...args: string[]): Promise<{ text: string; offers: string[] }> {
@@ -31,13 +30,13 @@ async function bench(...args: string[]): Promise<{ text: string; offers: string[
   );
   const record = { ...recordOf([]), ...found, cluster: options.cluster };
   assert.deepEqual([found.failures, recordFaults(record)], [[], []]);
-  return { text: overviewText(problem, record), offers: outcome.results.map(({ label }) => label) };
+  return { text: textOf(problem, record), offers: outcome.results.map(({ label }) => label) };
 }
 
 test('the engines are compared on groups of agents, with roles, quotas and weights', async () => {
   const agents = ['--agents', '20*cpus:16;mem:65536', '--agents', '5*cpus:8;mem:1000;gpus:2'];
   const { text, offers } = await bench(...agents, '--roles', '4', '--quota', 'ads=cpus:32', '--weight', 'web=2');
-  assert.match(text, /^25 agents, 100 frameworks, 4 roles\n[^]*\n {2}round +/);
+  assert.match(text, /^25 agents, 100 frameworks, 4 roles\n[^]*\n {2}round +/m);
   assert.doesNotMatch(text, /Mesos/);
   assert.deepEqual(offers, ['first cycle, of 25', 'idle cycle, of 0', 'everything, of 25', 'rounds, of 25']);
   for (const line of text.split('\n').filter((one) => !one.startsWith('not run'))) assert.ok(line.length <= 80, line);
@@ -51,7 +50,7 @@ test('a sweep has a table for each size and sorter, and a module runs only in Ty
     parts.join(' '),
   );
   assert.deepEqual(titles, ['1 hdrf', '1 asset.mjs', '50 hdrf', '50 asset.mjs']);
-  assert.match(text.split('asset.mjs').at(-1), /\n {2}round +– +\d/);
+  assert.match(text.split('asset.mjs').at(-1), /\nstep +TypeScript\n[^]*\n {2}round +\d/);
   assert.equal(offers[0], 'first cycle, of 50');
 });
 
@@ -67,7 +66,7 @@ test('a snapshot in which everything is offered is measured with its resources r
   writeFileSync(file, JSON.stringify(allocator.snapshot()));
 
   const { text, offers } = await bench('--snapshot', file);
-  assert.match(text, /^3 agents, 4 frameworks, 1 roles\n/);
+  assert.match(text, /^3 agents, 4 frameworks, 1 roles\n/m);
   assert.deepEqual(offers, ['first cycle, of 0', 'idle cycle, of 0', 'everything, of 3', 'rounds, of 3']);
 
   writeFileSync(file, '{}');

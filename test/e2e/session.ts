@@ -64,11 +64,16 @@ function withoutDetails(text: string): string {
     .replace(/ $/gm, '');
 }
 
-/** Measurements differ in each run, and so do their units, the marks of noise, and the verdict of a load test. */
+/** Measurements differ in each run, and so do their units, what is within the noise, and so the answer. */
 export function withoutFigures(text: string): string {
   return text
-    .replace(/^verdict .+$/m, 'verdict #')
-    .replace(/[~?±>]?\d[\d.,]*(?: ?(?:[nµm]?s|[kMG]?B|%|x)(?![a-z]))?/g, '#')
+    .replace(
+      /^(?:C\+\+ is|TypeScript is|No difference beyond the noise)\b[^]*?Both\smade\sthe\ssame\soffers\.$/m,
+      'answer',
+    )
+    .replace(/^The (?:master held|test fell behind)\b[^]*?\nverdict .+$/m, 'answer\nverdict')
+    .replace(/× as (?:fast|slow)|within noise|\(noisy\)/g, '#')
+    .replace(/±?\d[\d.,]*(?: ?(?:[nµm]?s|[kMG]?B|%)(?![a-z]))?/g, '#')
     .replace(/#(?: ?#)*/g, '#');
 }
 

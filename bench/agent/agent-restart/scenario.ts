@@ -118,9 +118,10 @@ export default problem<RestartSize>({
     registered: ms('until all executors have reregistered and the master has the agent with its tasks'),
     'processor time': ms('CPU time that the agent has used until then'),
   },
+  mainSteps: { registered: 'the recovery of a killed agent' },
   scales: {
     tiny: [{ name: 'tasks', size: { tasks: 4, executors: 2 } }],
-    quick: [{ name: 'tasks', size: { tasks: 1000, executors: 10 }, repeats: 3 }],
+    quick: [{ name: 'tasks', size: { tasks: 200, executors: 2 } }],
     default: [
       { name: 'tasks', size: { tasks: 1000, executors: 10 }, repeats: 5 },
       { name: 'many-executors', size: { tasks: 1000, executors: 100 }, repeats: 3 },

@@ -98,9 +98,11 @@ export default problem<CommandSize>({
     memory: mb('memory for each sleep command, with its share of agent, command host and launcher'),
     restart: ms('from the start of the killed agent until the master has it with all commands'),
   },
+  mainSteps: { command: 'a short command' },
+  rivals: ['cluster', 'xargs'],
   scales: {
     tiny: [{ name: 'commands', size: { commands: 10, sleeps: 5 } }],
-    quick: [{ name: 'commands', size: { commands: 500, sleeps: 100 } }],
+    quick: [{ name: 'commands', size: { commands: 100, sleeps: 20 } }],
     default: [{ name: 'commands', size: { commands: 5000, sleeps: 1000 }, repeats: 3 }],
   },
   contenders: {

@@ -120,9 +120,10 @@ export default problem<ContainersSize>({
     'all running': ms('until all containers run'),
     health: ms('99th percentile of the response times of the agent to /health meanwhile'),
   },
+  mainSteps: { start: 'the start of a container' },
   scales: {
     tiny: [{ name: 'containers', size: { starts: 1, containers: 2 } }],
-    quick: [{ name: 'containers', size: { starts: 10, containers: 30 } }],
+    quick: [{ name: 'containers', size: { starts: 3, containers: 5 } }],
     default: [{ name: 'containers', size: { starts: 50, containers: 200 } }],
   },
   contenders: { agent: runOnAgent, runc: runPlain },

@@ -50,6 +50,7 @@ export default problem<Size>({
   shape: 'Pulls an image of three layers from a registry on this machine, and unpacks it. Needs root.',
   parameters: { megabytes: 'size of the unpacked image' },
   metrics: { pull: ms('pull and unpack') },
+  mainSteps: { pull: 'pulling an image' },
   scales: {
     tiny: [{ name: 'large', size: { megabytes: 1 } }],
     quick: [{ name: 'large', size: { megabytes: 50 } }],

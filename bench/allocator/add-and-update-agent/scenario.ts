@@ -27,6 +27,7 @@ export default problem<{ agents: number; frameworks: number }>({
     ...SETUP_METRICS,
     'update agents': ms('update all agents and run the triggered allocation'),
   },
+  mainSteps: { 'update agents': 'an update of all agents' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 4 } }],
     quick: [{ name: 'large', size: { agents: 1000, frameworks: 100 }, repeats: 3, contenders: ENGINES }],

@@ -18,6 +18,7 @@ export default problem<{ agents: number; frameworks: number }>({
     revive: ms('every framework revives, then one run'),
     'revive each': ms('every framework revives, with a run after each'),
   },
+  mainSteps: { revive: 'reviving all frameworks' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 5 } }],
     quick: [{ name: 'large', size: { agents: 1000, frameworks: 100 }, repeats: 3, contenders: ENGINES }],

@@ -1,7 +1,7 @@
 /** Rounds of the allocator on a cluster whose tasks start and end (src/sim/in-use). */
 import { DEFAULT_SEED, TASK_KINDS, type TaskKind } from '../../../src/sim/in-use/workload.js';
 import { allocatorContenders } from '../../harness/contenders.js';
-import { IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
+import { IN_USE_MAIN_STEPS, IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
 import { type Case, ENGINES, ms, problem, type Size } from '../../harness/problem.js';
 
 interface InUseSize extends Size {
@@ -42,7 +42,8 @@ export default problem<InUseSize>({
     answers: ms('of the mean round: launching tasks and declining the rest'),
     ends: ms('of the mean round: recovering the resources of ended tasks'),
   },
-  scales: { tiny: casesOf(12, 9, 1), quick: casesOf(300, 30, 1), default: casesOf(10_000, 1000, 3) },
+  mainSteps: IN_USE_MAIN_STEPS,
+  scales: { tiny: casesOf(12, 9, 1), quick: casesOf(300, 30, 1).slice(0, 1), default: casesOf(10_000, 1000, 3) },
   contenders: allocatorContenders((run, size, make) => {
     const result = timeInUse(run, make(), { ...size, seed: Number(size.seed) });
 

@@ -25,6 +25,7 @@ export default problem<{ agents: number; frameworks: number }>({
     'all filtered': us('cycle with everything filtered and nothing changed'),
     'looked at again': ms('cycle after the availability of every agent shrank a little: every filter still applies'),
   },
+  mainSteps: { 'half filtered': 'a cycle with half of all pairs filtered' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 12 } }],
     quick: [{ name: 'large', size: { agents: 300, frameworks: 60 } }],

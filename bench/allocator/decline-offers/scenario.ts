@@ -19,6 +19,7 @@ export default problem<{ agents: number; frameworks: number; rounds: number }>({
     rounds: 'cycles timed, each after all offers were declined',
   },
   metrics: DECLINE_METRICS,
+  mainSteps: { cycle: 'an allocation cycle' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 12, frameworks: 5, rounds: 6 } }],
     quick: [

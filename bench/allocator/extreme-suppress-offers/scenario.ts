@@ -20,6 +20,7 @@ export default problem<{ agents: number; frameworks: number }>({
     'cycle 4': ms('fourth cycle'),
     'cycle 5': ms('fifth cycle'),
   },
+  mainSteps: { 'cycle 5': 'an allocation cycle' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 10 } }],
     quick: [{ name: 'large', size: { agents: 1000, frameworks: 200 }, repeats: 3, contenders: ENGINES }],

@@ -158,6 +158,7 @@ export default problem<Sorting>({
     'remove agents': ms('remove all agents from the total'),
     'remove clients': ms('remove all clients'),
   },
+  mainSteps: { 'full sort': 'sorting all clients' },
   scales: {
     tiny: [
       { name: 'large', size: { agents: 9, clients: 4, tree: FLAT } },

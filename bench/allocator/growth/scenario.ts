@@ -26,9 +26,10 @@ export default problem<ClusterSize>({
     'first round': ms('decline all offers, which gives each agent its first filter, and run a cycle'),
     'later rounds': ms('the same in the second and third round'),
   },
+  mainSteps: { 'later rounds': 'a round of offers' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 12, frameworks: 5 } }],
-    quick: [caseOf('small', 1000, 3), { ...caseOf('large', 10_000, 3), input: 1000 }],
+    quick: [caseOf('small', 200, 3), { ...caseOf('large', 5000, 3), input: 1000 }],
     default: [
       caseOf('small', 1000, 15),
       caseOf('large', 10_000, 7),

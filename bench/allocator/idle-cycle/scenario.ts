@@ -13,6 +13,7 @@ export default problem<{ agents: number; frameworks: number }>({
     ...SETUP_METRICS,
     cycle: us('one batch cycle'),
   },
+  mainSteps: { cycle: 'an idle cycle' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 5 } }],
     quick: [

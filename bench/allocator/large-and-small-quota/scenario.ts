@@ -37,6 +37,7 @@ export default problem<Quotas>({
     'first cycle': ms('offers all resources that quota guarantees'),
     'second cycle': ms('nothing is left to offer'),
   },
+  mainSteps: { 'first cycle': 'the cycle that meets all quotas' },
   scales: {
     tiny: [
       { name: 'large', size: { small: 10, large: 2, sorter: 'drf' } },
@@ -44,7 +45,7 @@ export default problem<Quotas>({
     ],
     quick: [
       { name: 'large', size: { small: 250, large: 50, sorter: 'drf' }, repeats: 9 },
-      { name: 'random', size: { small: 250, large: 50, sorter: 'random' }, repeats: 9 },
+      { name: 'random', size: { small: 250, large: 50, sorter: 'random' }, repeats: 9, contenders: ENGINES },
     ],
     default: [
       { name: 'small', size: { small: 250, large: 50, sorter: 'drf' }, repeats: 9 },

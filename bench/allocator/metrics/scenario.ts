@@ -22,6 +22,7 @@ export default problem<{ agents: number; roles: number }>({
     'add agents': ms('add all agents and run the triggered allocation'),
     snapshot: ms('collect all metrics, write and read them as JSON'),
   },
+  mainSteps: { snapshot: 'a snapshot of all metrics' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 8, roles: 5 } }],
     quick: [{ name: 'large', size: { agents: 1000, roles: 100 }, repeats: 3, contenders: ENGINES }],

@@ -57,6 +57,7 @@ export default problem<{ agents: number; percent: number }>({
     launch: ms('launch tasks and decline the rest of all offers of a round'),
     all: ms('all rounds, cycles and launching'),
   },
+  mainSteps: { cycle: 'an allocation cycle' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 4, percent: 2 } }],
     quick: [{ name: 'large', size: { agents: 80, percent: 10 }, contenders: ENGINES }],

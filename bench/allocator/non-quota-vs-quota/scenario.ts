@@ -21,6 +21,7 @@ export default problem<Roles>({
     'and limited to two agents.',
   parameters: { roles: 'roles', quota: 'with or without', sorter: 'drf or random, for roles and frameworks' },
   metrics: { 'first cycle': ms('every agent is offered'), 'second cycle': ms('nothing is left to offer') },
+  mainSteps: { 'first cycle': 'offering every agent' },
   scales: {
     tiny: [
       { name: 'with', size: { roles: 6, quota: 'with', sorter: 'drf' } },

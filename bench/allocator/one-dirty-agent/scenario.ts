@@ -16,6 +16,7 @@ export default problem<{ agents: number; frameworks: number }>({
     ...SETUP_METRICS,
     cycle: us('one batch cycle'),
   },
+  mainSteps: { cycle: 'a cycle after one decline' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 5 } }],
     // One quick run may end before V8 has compiled the cycle.

@@ -14,7 +14,7 @@ import { engineSorter } from '../full-sort/subject.js';
 import { addAndRun, type ClusterSize, playRound, prepareCluster, reportRows } from '../../harness/batches.js';
 import { agentId, createEach, FOREVER, INTERVAL_MS, recoverAll } from '../../harness/cluster.js';
 import { engineFactory } from '../../harness/contenders.js';
-import { IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
+import { IN_USE_MAIN_STEPS, IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
 import { type Benchmark, type ContenderName, ms, ns, problem, us } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 
@@ -142,7 +142,7 @@ function on(contender: ContenderName): Benchmark<ClusterSize> {
 
 export default problem<ClusterSize>({
   name: 'overview',
-  title: 'Overview: the native engine against the TypeScript engine',
+  title: 'Overview: the C++ engine against the TypeScript engine',
   shape:
     'cluster-in-use with ports, on a tenth of the agents and frameworks; a sorter with one client for each ' +
     'framework; sums of four amounts; and the cluster of decline-offers through the batch interface, where a round ' +
@@ -163,16 +163,20 @@ export default problem<ClusterSize>({
     'first 8 offers': { ...us('revive offers among idle agents, run, and return the offers'), group: 'small cycles' },
     'demand for a task': us('state the demand for one task, run, and return the offer'),
   },
+  mainSteps: IN_USE_MAIN_STEPS,
+  setting: 'on a cluster in use',
+  mainSize(size) {
+    const { agents, frameworks } = tenthOf(size);
+    return { agents, frameworks };
+  },
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, frameworks: 9 } }],
     quick: [{ name: 'large', size: { agents: 1000, frameworks: 100 }, repeats: 5 }],
     default: [{ name: 'large', size: { agents: 10_000, frameworks: 1000 }, repeats: 13, processes: 3 }],
   },
   phaseNotes: [
-    'In use, tasks of 500 sizes start, take ports and end. The other rounds decline',
-    'all offers. Resources.plus is the same code with either engine.',
-    "* From another run on another machine: Mesos' own benchmarks, on 2 vCPUs of an",
-    "  AMD EPYC. Mesos' round is only the cycle.",
+    'In use, tasks of 500 sizes start, take ports and end; the other rounds decline all offers.',
+    'Resources.plus is the same code with either engine.',
   ],
   contenders: { native: on('native'), typescript: on('typescript') },
 });

@@ -112,7 +112,7 @@ function on(contender: ContenderName): Benchmark<ClusterCounts> {
 
 const OWN_CLUSTER = problem<ClusterCounts>({
   name: 'own-cluster',
-  title: 'Your cluster: the native engine against the TypeScript engine',
+  title: 'Your cluster: the C++ engine against the TypeScript engine',
   shape:
     'The allocator of the described cluster, or of a snapshot. A round declines all offers for 5 s and runs a cycle.',
   parameters: { agents: 'agents of the cluster', frameworks: 'frameworks', roles: 'roles' },
@@ -123,6 +123,8 @@ const OWN_CLUSTER = problem<ClusterCounts>({
     'offer everything': ms('a cycle after all resources were released and all frameworks have revived'),
     round: ms('decline all offers and run a cycle'),
   },
+  mainSteps: { round: 'a round of offers' },
+  setting: 'on your cluster',
   scales: { tiny: [], quick: [], default: [] },
   phaseNotes: [
     'Offer everything: a cycle after all resources were released. A round declines',

@@ -59,6 +59,7 @@ export default problem<Volumes>({
     recover: ms('recover all offers of a cycle'),
     cycle: ms('one batch cycle, median of 6'),
   },
+  mainSteps: { cycle: 'an allocation cycle' },
   scales: {
     tiny: [
       { name: 'regular', size: { agents: 8, frameworks: 4, volumes: 'regular' } },

@@ -38,6 +38,7 @@ export default problem<{ agents: number; frameworks: number; rounds: number }>({
     rounds: 'cycles timed, each after all offers were declined',
   },
   metrics: DECLINE_METRICS,
+  mainSteps: { cycle: 'an allocation cycle' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 8, frameworks: 4, rounds: 5 } }],
     quick: [{ name: 'large', size: { agents: 500, frameworks: 50, rounds: 8 }, contenders: ENGINES }],

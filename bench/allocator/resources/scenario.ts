@@ -114,6 +114,7 @@ export default problem<{ roles: number; ranges: number }>({
     ...OF_RANGES,
     'parse 100 scalars': us('read a text of 100 scalars'),
   },
+  mainSteps: { 'a + b, 4 scalars': 'a sum of four scalars', 'parse 100 scalars': 'parsing 100 scalars' },
   scales: {
     tiny: [{ name: 'large', size: { roles: 3, ranges: 5 } }],
     quick: [{ name: 'large', size: { roles: 100, ranges: 1000 } }],

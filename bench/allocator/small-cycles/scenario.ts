@@ -40,6 +40,7 @@ export default problem<CrowdSize>({
     'overdraft for it. The others have no room, wait in a full cluster, state a demand that is met, or are suppressed.',
   parameters: { agents: 'agents of the cluster', frameworks: 'frameworks', roles: 'roles, which they join in turn' },
   metrics: Object.fromEntries(STEPS.map(({ name }) => [name, us('one cycle, and the return of its offers')])),
+  mainSteps: { 'full cluster, named': 'a small cycle on a full cluster' },
   scales: {
     tiny: [{ name: 'few', size: { agents: 10, frameworks: 5, roles: 2 } }],
     quick: CASES,

@@ -23,6 +23,7 @@ export default problem<{ agents: number; frameworks: number }>({
     'cycle 4': ms('four fifths suppressed'),
     'cycle 5': ms('all suppressed'),
   },
+  mainSteps: { 'cycle 3': 'a cycle with three fifths suppressed' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 10 } }],
     quick: [

@@ -41,6 +41,7 @@ export default problem<{ roles: number }>({
     unreserve: us('one UNRESERVE operation'),
     reserve: us('one RESERVE operation'),
   },
+  mainSteps: { reserve: 'a RESERVE operation' },
   scales: {
     tiny: [{ name: 'large', size: { roles: 5 } }],
     quick: [{ name: 'large', size: { roles: 50 }, contenders: ENGINES }],

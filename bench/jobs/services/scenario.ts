@@ -153,11 +153,13 @@ export default problem<ServicesSize>({
     loss: ms('CPU time of the master until the instances of the lost agent run again'),
     'running again': ms('until they run again'),
   },
+  mainSteps: {
+    start: "the master's work to start all services",
+    'running again': 'replacing the instances of a lost agent',
+  },
   scales: {
     tiny: [{ name: 'services', size: { services: 2, instances: 4, perAgent: 2, idleSeconds: 0, entries: 4 } }],
-    quick: [
-      { name: 'services', size: { services: 200, instances: 2000, perAgent: 1000, idleSeconds: 2, entries: 2000 } },
-    ],
+    quick: [{ name: 'services', size: { services: 40, instances: 400, perAgent: 200, idleSeconds: 1, entries: 400 } }],
     default: [
       {
         name: 'services',

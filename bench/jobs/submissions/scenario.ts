@@ -92,12 +92,10 @@ export default problem<Size>({
     'more arrive in each second. HTTP and the disk are not included.',
   parameters: { waiting: 'waiting jobs' },
   metrics: { submission: us('a submission'), mean: us('CPU time for each, with the plans between them') },
+  mainSteps: { submission: 'one more submission' },
   scales: {
     tiny: [{ name: 'short', size: { waiting: 10 }, contenders: ['typescript'] }],
-    quick: [
-      { name: 'short', size: { waiting: 1000 }, contenders: ['typescript'] },
-      { name: 'long', size: { waiting: 10_000 }, contenders: ['typescript'] },
-    ],
+    quick: [{ name: 'short', size: { waiting: 300 }, contenders: ['typescript'] }],
     default: [
       { name: 'short', size: { waiting: 1000 } },
       { name: 'long', size: { waiting: 50_000 } },

@@ -110,9 +110,10 @@ export default problem<Size>({
     'p99 alone': ms('p99 of the task latency without an upload'),
     'p99 with upload': ms('p99 of the task latency during the upload'),
   },
+  mainSteps: { upload: 'the upload' },
   scales: {
     tiny: [{ name: 'upload', size: { megabytes: 3, rate: 20, seconds: 1 } }],
-    quick: [{ name: 'upload', size: { megabytes: 256, rate: 500, seconds: 3 } }],
+    quick: [{ name: 'upload', size: { megabytes: 32, rate: 200, seconds: 1 } }],
     default: [{ name: 'upload', size: { megabytes: 2048, rate: 1000, seconds: 20 } }],
   },
   contenders: { cluster: benchmark },

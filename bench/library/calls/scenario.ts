@@ -16,9 +16,10 @@ export default problem<{ calls: number; items: number }>({
     early: mb('resident memory after a fifth of the items'),
     late: mb('resident memory after all items'),
   },
+  mainSteps: { call: 'a call', first: 'the first call' },
   scales: {
     tiny: [{ name: 'large', size: { calls: 3, items: 20 } }],
-    quick: [{ name: 'large', size: { calls: 100, items: 10_000 } }],
+    quick: [{ name: 'large', size: { calls: 100, items: 2000 } }],
     default: [{ name: 'large', size: { calls: 1000, items: 1_000_000 } }],
   },
   contenders: {

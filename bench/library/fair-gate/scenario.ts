@@ -11,9 +11,10 @@ export default problem<{ jobs: number; tenants: number }>({
   shape: 'All jobs are queued at once; they do nothing. Then all of them run, eight at a time.',
   parameters: { jobs: 'waiting jobs', tenants: 'tenants with equally many jobs' },
   metrics: { job: us('from run() to the result, divided by the number of jobs') },
+  mainSteps: { job: 'a job through the gate' },
   scales: {
     tiny: [{ name: 'large', size: { jobs: 100, tenants: 10 } }],
-    quick: [{ name: 'large', size: { jobs: 100_000, tenants: 10 } }],
+    quick: [{ name: 'large', size: { jobs: 20_000, tenants: 10 } }],
     default: [
       { name: 'large', size: { jobs: 100_000, tenants: 10 }, repeats: 5 },
       { name: 'many tenants', size: { jobs: 100_000, tenants: 10_000 }, repeats: 5 },

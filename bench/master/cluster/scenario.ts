@@ -89,6 +89,7 @@ export default problem<Load>({
     'start, p50': ms('from launch to TASK_RUNNING, one at a time; resolution 1 ms'),
     'start, p99': ms('the same, 99th percentile'),
   },
+  mainSteps: { work: 'the work of the job', 'task, many at once': 'one of many empty tasks' },
   scales: {
     tiny: [
       { name: 'words', size: { module: 'words', amount: 1 }, contenders: ['worker', 'cluster'] },

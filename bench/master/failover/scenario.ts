@@ -147,9 +147,10 @@ export default problem<FailoverSize>({
     're-register agents': ms('reregister all agents with their tasks: decode, validate, apply, respond'),
     allocate: ms('the first allocation after that'),
   },
+  mainSteps: { 're-register agents': 'reregistering all agents' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, tasks: 3, frameworks: 2 } }],
-    quick: [{ name: 'large', size: { agents: 2000, tasks: 10, frameworks: 10 }, repeats: 3 }],
+    quick: [{ name: 'large', size: { agents: 1000, tasks: 10, frameworks: 10 } }],
     default: [{ name: 'large', size: { agents: 10_000, tasks: 10, frameworks: 10 }, repeats: 5 }],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },

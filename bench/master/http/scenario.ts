@@ -212,6 +212,14 @@ export default problem<Load>({
     'task, json': us('CPU of the master per task of a framework over JSON'),
     'task, protobuf': us('CPU of the master per task of a framework over protobuf'),
   },
+  mainSteps: {
+    'offers, protobuf': 'encoding offers in protobuf',
+    'offers, JSON': 'encoding them in JSON',
+    '/state': 'reading /state',
+    subscription: "the master's work for a subscription",
+    'task, json': "the master's work for a task over JSON",
+    'task, protobuf': 'the same over protobuf',
+  },
   scales: {
     tiny: [
       { name: 'offers', size: { what: 'offers', count: 2, tasks: 0 } },
@@ -222,8 +230,8 @@ export default problem<Load>({
     quick: [
       { name: 'offers', size: { what: 'offers', count: 100, tasks: 0 } },
       { name: 'reads', size: { what: 'reads', count: 1000, tasks: 10_000 } },
-      { name: 'subscribe', size: { what: 'subscribe', count: 200, tasks: 0 } },
-      { name: 'tasks', size: { what: 'tasks', count: 4, tasks: 5000 } },
+      { name: 'subscribe', size: { what: 'subscribe', count: 50, tasks: 0 } },
+      { name: 'tasks', size: { what: 'tasks', count: 4, tasks: 1000 } },
     ],
     default: [
       { name: 'offers', size: { what: 'offers', count: 100, tasks: 0 } },

@@ -67,6 +67,7 @@ export default problem<PlaceSize>({
     running: ms('from the demand until the frameworks know that all tasks run'),
     master: ms('CPU time of the master until then'),
   },
+  mainSteps: { 'first launched': 'launching all tasks' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 4, tasks: 8, rounds: 1 }, contenders: ['typescript'] }],
     quick: [{ name: 'large', size: { agents: 200, tasks: 2000, rounds: 1 }, contenders: ['typescript'] }],

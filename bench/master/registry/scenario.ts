@@ -111,9 +111,11 @@ export default problem<RegistrySize>({
     alone: ms('time of one admission alone'),
     recovery: ms('recovery by another master'),
   },
+  mainSteps: { agent: 'admitting an agent' },
+  rivals: ['lmdb', 'etcd'],
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, alone: 2 } }],
-    quick: [{ name: 'large', size: { agents: 10_000, alone: 50 } }],
+    quick: [{ name: 'large', size: { agents: 4000, alone: 50 } }],
     default: [
       { name: 'small', size: { agents: 100, alone: 200 }, repeats: 3 },
       { name: 'large', size: { agents: 10_000, alone: 200 }, repeats: 3 },

@@ -111,9 +111,10 @@ export default problem<HistorySize>({
     query: us('a sum by job, per task in the history'),
     totals: us('replacing records by totals, per task'),
   },
+  mainSteps: { record: 'recording a task' },
   scales: {
     tiny: [{ name: 'by sixteen', size: { agents: 5, frameworks: 2, slots: 16, tasks: 100 } }],
-    quick: [{ name: 'by sixteen', size: { agents: 1000, frameworks: 20, slots: 16, tasks: 16_000 } }],
+    quick: [{ name: 'by sixteen', size: { agents: 1000, frameworks: 20, slots: 16, tasks: 8000 } }],
     default: [{ name: 'by sixteen', size: { agents: 5000, frameworks: 100, slots: 16, tasks: 160_000 } }],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },

@@ -58,9 +58,10 @@ export default problem<LifeSize>({
     allocate: us('allocation cycles and their offers, per task'),
     encode: us('encoding outgoing messages, per task'),
   },
+  mainSteps: { task: "the master's work for a task" },
   scales: {
     tiny: [{ name: 'one by one', size: { agents: 5, frameworks: 2, slots: 1, tasks: 20 } }],
-    quick: [{ name: 'one by one', size: { agents: 5000, frameworks: 100, slots: 1, tasks: 20_000 } }],
+    quick: [{ name: 'one by one', size: { agents: 1000, frameworks: 100, slots: 1, tasks: 8000 } }],
     default: [
       { name: 'one by one', size: { agents: 5000, frameworks: 100, slots: 1, tasks: 40_000 } },
       { name: 'by sixteen', size: { agents: 5000, frameworks: 100, slots: 16, tasks: 160_000 } },

@@ -24,6 +24,7 @@ export default problem<{ points: number }>({
     point: ns('one point, as in tasks'),
     'point, Math.random': ns('one point of Math.random'),
   },
+  mainSteps: { point: 'a random point' },
   scales: {
     tiny: [{ name: 'large', size: { points: 20_000 } }],
     quick: [{ name: 'large', size: { points: 2_000_000 } }],

@@ -37,6 +37,7 @@ export default problem<Counting>({
   shape: 'A file is read and the count of each of its words written to another.',
   parameters: { copies: 'copies of the novel in the file' },
   metrics: { count: ms('read the text, count its words, write the counts') },
+  mainSteps: { count: 'counting the words' },
   scales: {
     tiny: [{ name: 'large', size: { copies: 1 } }],
     quick: [{ name: 'large', size: { copies: 10 } }],

@@ -80,9 +80,11 @@ export default problem<Work>({
     π: ms('from the first launch to the last result'),
     'word count': ms('the same'),
   },
+  mainSteps: { π: 'computing π', 'word count': 'counting the words' },
+  rivals: ['two-workers', 'one-worker'],
   scales: {
     tiny: [{ name: 'large', size: { points: 400_000, copies: 1 } }],
-    quick: [{ name: 'large', size: { points: 200_000_000, copies: 20 }, processes: 3 }],
+    quick: [{ name: 'large', size: { points: 20_000_000, copies: 4 } }],
     default: [{ name: 'large', size: { points: 1_000_000_000, copies: 200 }, processes: 3 }],
   },
   contenders: {

@@ -92,6 +92,7 @@ export default problem<{ offers: number; updates: number; tasks: number }>({
     'check offers, TypeBox': us("the same by TypeBox' compiler"),
     'check update': us('validation of an UPDATE'),
   },
+  mainSteps: { 'encode offers': 'encoding a message of offers', 'decode offers': 'decoding it' },
   scales: {
     tiny: [{ name: 'offers', size: { offers: 2, updates: 2, tasks: 1 } }],
     quick: [{ name: 'offers', size: { offers: 100, updates: 32, tasks: 20 } }],

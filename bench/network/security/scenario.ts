@@ -86,9 +86,10 @@ export default problem<SecuritySize>({
     runs: 'load tests of each kind',
   },
   metrics: { 'clear text': us('a task in clear text'), secured: us('the same with TLS, authentication and ACLs') },
+  mainSteps: { 'clear text': "the master's work for a task in clear text", secured: 'the same with TLS and ACLs' },
   scales: {
     tiny: [{ name: 'small', size: { agents: 3, rate: 40, seconds: 2, runs: 1 } }],
-    quick: [{ name: 'large', size: { agents: 100, rate: 2000, seconds: 12, runs: 3 } }],
+    quick: [{ name: 'large', size: { agents: 100, rate: 2000, seconds: 6, runs: 1 } }],
     default: [{ name: 'large', size: { agents: 100, rate: 2000, seconds: 20, runs: 7 } }],
   },
   contenders: { cluster: run },

@@ -130,6 +130,8 @@ export default problem<LinksSize>({
     cpu: ns('CPU time per message, both ends'),
     'server cpu': ns('CPU time per message, listening end'),
   },
+  mainSteps: { message: 'a round trip' },
+  rivals: ['uws', 'ws'],
   scales: {
     tiny: [{ name: 'large', size: { links: 3, messages: 2, frames: 2, echoes: 24 } }],
     quick: [

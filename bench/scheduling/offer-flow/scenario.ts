@@ -64,6 +64,8 @@ export default problem<Cluster>({
     'worst kind': ms('its mean for the kind of framework that waits longest'),
     simulation: ms('real time for master, agents and frameworks'),
   },
+  mainSteps: { 'mean wait': 'the mean wait of a task' },
+  rivals: ['mete-flow', 'mesos-flow'],
   scales: {
     tiny: [cluster('small-pools', 5, 'plain:2+pooling:1', 50, { jobTasks: 2 })],
     quick: [SMALL_POOLS],

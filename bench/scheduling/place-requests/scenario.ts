@@ -35,6 +35,7 @@ export default problem<{ agents: number; tasks: number }>({
     'add agents': SETUP_METRICS['add agents']!,
     place: ms('from the statement of the demand until the last task has its resources'),
   },
+  mainSteps: { place: 'placing all tasks' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, tasks: 40 } }],
     quick: [{ name: 'large', size: { agents: 500, tasks: 10_000 }, contenders: ENGINES }],

@@ -89,6 +89,7 @@ export default problem<Size>({
     idle: us('a cycle in which nothing has changed'),
     ended: us('a task ends, and others start in its place'),
   },
+  mainSteps: { plan: 'a new plan' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, tasks: 100, requests: 20, roles: 3 }, contenders: ENGINES }],
     quick: [{ name: 'large', size: { agents: 1200, tasks: 12_000, requests: 200, roles: 20 }, contenders: ENGINES }],

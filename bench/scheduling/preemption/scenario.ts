@@ -90,9 +90,10 @@ export default problem<Size>({
     'many tasks': ms('for 250 such tasks'),
     gang: ms('for a gang of 10 whole agents in one rack'),
   },
+  mainSteps: { 'one task': 'finding victims for a task' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, tasks: 3 } }],
-    quick: [{ name: 'large', size: { agents: 1000, tasks: 10 }, repeats: 3 }],
+    quick: [{ name: 'large', size: { agents: 300, tasks: 10 }, repeats: 3 }],
     default: [{ name: 'large', size: { agents: 10_000, tasks: 10 }, repeats: 5 }],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },

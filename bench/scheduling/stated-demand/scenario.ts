@@ -32,6 +32,7 @@ export default problem<{ agents: number; frameworks: number }>({
     ...SETUP_METRICS,
     task: us('state the demand for a task, and offer what it needs'),
   },
+  mainSteps: { task: 'the offer for a task' },
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, frameworks: 5 } }],
     quick: [

@@ -3,6 +3,7 @@ import { Console } from 'node:console';
 import { invalid } from '../../base/errors.js';
 import { checkOutputs, writeOutput } from '../../platform/storage/output-file.js';
 import type { CommandContext } from './context.js';
+import { terminalOf } from './result-text.js';
 
 export const STANDARD_OUTPUT = '-';
 
@@ -28,7 +29,8 @@ export function usesStandardOutput(files: ResultFiles): boolean {
 
 /** If a result takes standard output, the tables for people go to standard error. */
 export function contextBeside(files: ResultFiles, context: CommandContext): CommandContext {
-  return usesStandardOutput(files) ? { ...context, out: (text) => context.writeErr(`${text}\n`) } : context;
+  if (!usesStandardOutput(files)) return context;
+  return { ...context, out: (text) => context.writeErr(`${text}\n`), terminal: terminalOf(process.stderr) };
 }
 
 /** Keeps what a user's sorter logs out of a result on standard output. Call it before the sorter is loaded. */

@@ -32,9 +32,12 @@ function widthsOf(head: Cells, rows: readonly Cells[]): number[] {
   return widths;
 }
 
-export function formatTable(head: Cells, rows: readonly Cells[]): string {
+export function formatTable(
+  head: Cells,
+  rows: readonly Cells[],
+  toRight: readonly boolean[] = head.map((_, i) => isNumeric(rows, i)),
+): string {
   const widths = widthsOf(head, rows);
-  const toRight = head.map((_, i) => isNumeric(rows, i));
   const line = (cells: Cells): string =>
     cells
       .map((cell, i) => {
@@ -51,7 +54,7 @@ export function fitsTerminal(text: string, { isTerminal, columns }: TerminalSize
   return !isTerminal || text.split('\n').every((line) => stringWidth(line) <= columns);
 }
 
-export { printableCell };
+export { printableCell, stringWidth };
 
 /** Breaks a text at spaces; further lines start with `indent`. Words that are too long are not broken. */
 export function wrapWords(text: string, width: number, indent = ''): string {

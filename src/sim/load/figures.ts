@@ -208,6 +208,14 @@ export const FIGURE_NAMES: ReadonlyMap<string, Omit<Figure, 'of'>> = new Map<str
 
 export type Row = Readonly<Record<string, number>>;
 
+/** A figure in each of several results. */
+export interface FigureRow extends Pick<Figure, 'unit' | 'better'> {
+  /** For scripts, and for people. */
+  readonly name: string;
+  readonly title: string;
+  readonly values: readonly (number | null)[];
+}
+
 /** The figures between two moments. Unknown values and percentiles without samples are absent. */
 export function rowOf(now: Moment, before: Moment, latencies: LatencySet): Row {
   const row: Record<string, number> = {};

@@ -1,19 +1,23 @@
 /** The result of a load test as a report with charts, and its facts as text. */
+import { capitalized } from '../../base/capitalized.js';
 import { counted } from '../../base/counted.js';
 import { workText } from '../../master/core/preemption/text.js';
 import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
 import { valueText } from '../../charts/units.js';
 import { countAgents } from '../workloads/model/amounts.js';
+import { faultOf, loadAnswer } from './answer.js';
+import { figureTitle, LATENCY_TITLES } from './figure-titles.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
 import { sorterFacts } from './master-sorters.js';
 import { agentGroupsOf } from './mixed-workload.js';
-import { rampFacts, rampSections } from './ramp.js';
+import { parameterInWords } from './parameter-words.js';
+import { rampFacts, rampParts } from './ramp.js';
 import { readSections } from './read-figures.js';
 import type { LoadResult } from './result.js';
 import { loadKindOf, longestTaskMs } from './scenarios.js';
-import { lackText, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
+import { isLimited, lackText, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
 
 type Lines = readonly (readonly [figure: string, name: string])[];
 
@@ -22,15 +26,6 @@ interface Chart {
   readonly unit: string;
   readonly lines: Lines;
 }
-
-const LATENCY_TITLES: Readonly<Record<Latency, string>> = {
-  offerLatencyMs: 'Offer latency',
-  startLatencyMs: 'Launch to running',
-  startupLatencyMs: 'Submission to running',
-  taskLatencyMs: 'Task latency',
-  probeLatencyMs: 'Probe latency',
-  submitLatencyMs: 'Submission latency',
-};
 
 const WORK: readonly Chart[] = [
   {
@@ -114,14 +109,15 @@ function latencyCharts(result: LoadResult): LineChart[] {
       result,
       levels.map((level) => `${name}.${level}`),
     );
-    const series = [{ name: LATENCY_TITLES[name], levels, points }];
-    return { kind: 'lines', title: LATENCY_TITLES[name], unit: 'ms', scale: 'log', series, marks: marksOf(result) };
+    const title = capitalized(LATENCY_TITLES[name]);
+    const series = [{ name: title, levels, points }];
+    return { kind: 'lines', title, unit: 'ms', scale: 'log', series, marks: marksOf(result) };
   });
 }
 
-/** Facts of a result, for pages and terminals. */
+/** What was measured, for pages and terminals. */
 export function factsOf(result: LoadResult): [name: string, value: string][] {
-  const { machine, master, processes, memory, steady, startedAt, program } = result;
+  const { memory, steady } = result;
   const figure = (name: string): string => valueText(steady[name] ?? NaN, FIGURE_NAMES.get(name)!.unit);
   const { unfinishedTasks = 0 } = result;
   const latency = (name: Latency): string => {
@@ -153,10 +149,13 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
   }
   if (steady['submitLatencyMs.p50'] !== undefined) facts.push(['submit latency p50, p99', latency('submitLatencyMs')]);
   facts.push(...unfinishedFacts(result), ...failoverFacts(result));
+  return [...facts, ...turnoverFacts(result), ...preemptionFacts(result)];
+}
+
+/** What ran, and where. */
+export function conditionsOf(result: LoadResult): [name: string, value: string][] {
+  const { machine, master, processes, startedAt, program } = result;
   return [
-    ...facts,
-    ...turnoverFacts(result),
-    ...preemptionFacts(result),
     ...settingFacts(result),
     ...loadFacts(result),
     ...sorterFacts(result.sorters),
@@ -292,17 +291,15 @@ const AGGREGATE_TEXTS: Readonly<Record<NonNullable<Figure['over']>, string>> = {
 function steadyTable({ steady }: LoadResult): Part {
   const known = [...FIGURE_NAMES].filter(([name]) => steady[name] !== undefined);
   const rows = known.map(([name, { about, unit, over }]) => {
-    return [name, valueText(steady[name]!, unit), `${about}${over === undefined ? '' : AGGREGATE_TEXTS[over]}`];
+    const description = `${about}${over === undefined ? '' : AGGREGATE_TEXTS[over]}`;
+    return [
+      { value: figureTitle(name), hint: `in --until and --json: ${name}` },
+      valueText(steady[name]!, unit),
+      description,
+    ];
   });
   const columns = [{ title: 'figure' }, { title: 'value' }, { title: 'description', text: true }];
   return { kind: 'table', columns, rows };
-}
-
-/** The failure of a test as a sentence; null if there is none. */
-export function faultOf({ problems, isCut, failure }: LoadResult): string | null {
-  if (failure !== undefined) return `The test ended early: ${failure}`;
-  if (isCut) return 'The test was interrupted.';
-  return problems.length > 0 ? `The check at the end failed: ${problems.join('; ')}.` : null;
 }
 
 function endCheck(result: LoadResult): Part {
@@ -314,24 +311,35 @@ function endCheck(result: LoadResult): Part {
 
 export function loadReport(result: LoadResult): Report {
   const { scenario, parameters, seed } = result.setup;
-  const given = Object.entries(parameters).map(([name, value]) => [name, String(value)]);
+  const given = Object.entries(parameters).map(([name, value]) => parameterInWords(name, value));
   const settings: Part = {
     kind: 'table',
     columns: [{ title: 'parameter' }, { title: 'value', text: true }],
     rows: [...given, ['seed', String(seed)]],
   };
+  const work = WORK.map((chart) => lineChart(result, chart));
+  const latencies = latencyCharts(result);
+  const ramp = rampParts(result);
+
+  // A test that fell behind shows that in its rates; one that kept up has its news in the latency.
+  const hasKeptUp = result.verdict !== undefined && !isLimited(result.verdict) && result.marks.length === 0;
+  const ofTasks = latencies.find(({ title }) => title === capitalized(LATENCY_TITLES.taskLatencyMs));
+  const chart = ramp?.chart ?? (hasKeptUp ? ofTasks : undefined) ?? work[0];
+  const without = (charts: readonly LineChart[]): LineChart[] => charts.filter((other) => other !== chart);
+
   const sections: Section[] = [
-    ...rampSections(result),
+    ...(ramp === null ? [] : [ramp.section]),
+    { title: 'Figures', parts: [{ kind: 'facts', facts: factsOf(result) }, endCheck(result)] },
     ...readSections(result),
-    { title: 'Throughput', parts: [endCheck(result), ...WORK.map((chart) => lineChart(result, chart))] },
+    { title: 'Throughput', parts: without(work) },
     {
       title: 'Latencies',
-      about: LATENCY_NAMES.map((name) => `${LATENCY_TITLES[name]}: ${LATENCIES[name]}.`).join(' '),
-      parts: latencyCharts(result),
+      about: LATENCY_NAMES.map((name) => `${capitalized(LATENCY_TITLES[name])}: ${LATENCIES[name]}.`).join(' '),
+      parts: without(latencies),
     },
-    { title: 'Master and generator', parts: MASTER.map((chart) => lineChart(result, chart)) },
+    { title: 'Master and generator', parts: MASTER.map((one) => lineChart(result, one)) },
     { title: 'Steady state', parts: [steadyTable(result)] },
-    { title: 'Parameters', parts: [settings] },
+    { title: 'Settings and machine', parts: [{ kind: 'facts', facts: conditionsOf(result) }, settings] },
   ];
-  return { title: `Load test: ${scenario}`, facts: factsOf(result), sections };
+  return { title: `Load test: ${scenario}`, answer: loadAnswer(result), chart, sections };
 }

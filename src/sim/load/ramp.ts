@@ -1,6 +1,7 @@
 /** The results of tests with several rates: the steps of a growing rate, and the runs of a search. */
 import type { LineChart, Part, Point, Section } from '../report/report.js';
 import { valueText } from '../../charts/units.js';
+import { figureTitle } from './figure-titles.js';
 import { parseObjective } from './objective.js';
 import type { LoadResult, Step, Trial } from './result.js';
 import { hasFailed, isLimited, utilizationText, verdictText } from './verdict.js';
@@ -22,14 +23,33 @@ const COLUMNS = [
 
 type Rates = Pick<LoadResult, 'objective' | 'search'>;
 
-/** Tasks per second that a search has confirmed, or of the last step that was held; null: there is none. */
-export function heldRate({ objective, search }: Rates): number | null {
-  if (objective === undefined) return search?.rate ?? null;
+/** The run that has confirmed the rate of a search, or the last step that was held. */
+export function heldStep({ objective, search }: Rates): Step | null {
+  if (objective === undefined) return search?.trials.find(({ isLong, hasPassed }) => isLong && hasPassed) ?? null;
 
   const passed = objective.isReached ? objective.steps.slice(0, -1) : objective.steps;
   // Earlier versions did not judge steps.
-  const held = passed.findLast(({ verdict }) => (verdict?.outcome ?? 'held') === 'held');
-  return held === undefined ? null : achievedRate(held);
+  return passed.findLast(({ verdict }) => (verdict?.outcome ?? 'held') === 'held') ?? null;
+}
+
+/** Tasks per second of that run or step; null: there is none. */
+export function heldRate(result: Rates): number | null {
+  if (result.objective === undefined) return result.search?.rate ?? null;
+
+  const held = heldStep(result);
+  return held === null ? null : achievedRate(held);
+}
+
+/** The lowest rate above the held one that has failed. */
+export function firstFailure(result: Rates): Step | null {
+  const { objective, search } = result;
+  if (search === undefined) return objective?.isReached === true ? (objective.steps.at(-1) ?? null) : null;
+
+  const above = search.trials.filter(
+    ({ rate, hasPassed, verdict }) =>
+      !hasPassed && (verdict === undefined || hasFailed(verdict)) && rate > (heldRate(result) ?? 0),
+  );
+  return above.sort((a, b) => a.rate - b.rate)[0] ?? null;
 }
 
 function achievedRate({ rate, verdict }: Step): number {
@@ -108,14 +128,10 @@ export function rampFacts(result: LoadResult): [name: string, value: string][] {
   if (search !== undefined) {
     if (lacksSamples(result)) return [['highest rate', `none; limit: ${search.limit}: no samples`]];
 
-    const above = search.trials.filter(
-      ({ rate, hasPassed, verdict }) =>
-        !hasPassed && (verdict === undefined || hasFailed(verdict)) && rate > (held ?? 0),
-    );
-    const [failed] = above.sort((a, b) => a.rate - b.rate);
+    const failed = firstFailure(result);
     return [
       ['highest rate', `${heldText}; limit: ${search.limit}`],
-      ...(failed === undefined ? [] : failedAt(failed, search.limit)),
+      ...(failed === null ? [] : failedAt(failed, search.limit)),
     ];
   }
   if (objective === undefined) return [];
@@ -133,23 +149,26 @@ export function rampFacts(result: LoadResult): [name: string, value: string][] {
   ];
 }
 
-/** The steps or runs as a table and as charts by rate; none if the test had one rate. */
-export function rampSections(result: Rates): Section[] {
+/** The latency by rate, and a section with the steps or runs; null if the test had one rate. */
+export function rampParts(result: Rates): { readonly chart: LineChart; readonly section: Section } | null {
   const { objective, search } = result;
-  const { heads = [], rows = [] } = stepTable(result) ?? {};
-  const table: Part = { kind: 'table', columns: heads.map((title) => ({ title })), rows };
-  if (search !== undefined) {
-    const about = 'Short runs bisect the rate, and a long run confirms it. The other sections show the last run.';
-    const byRate = [...search.trials].sort((a, b) => a.rate - b.rate);
-    return [{ title: 'Runs', about, parts: [table, ...rampCharts(search.limit, byRate)] }];
-  }
-  if (objective === undefined) return [];
+  const limit = search?.limit ?? objective?.text;
+  if (limit === undefined) return null;
 
-  const about = 'The submission rate grows with each step.';
-  return [{ title: 'Steps', about, parts: [table, ...rampCharts(objective.text, objective.steps)] }];
+  const { heads, rows } = stepTable(result)!;
+  const table: Part = { kind: 'table', columns: heads.map((title) => ({ title })), rows };
+  const [chart, cpus] = rampCharts(limit, search?.trials.toSorted((a, b) => a.rate - b.rate) ?? objective!.steps);
+  const heading =
+    search === undefined
+      ? { title: 'Steps', about: 'The submission rate grows with each step.' }
+      : {
+          title: 'Runs',
+          about: 'Short runs bisect the rate, and a long run confirms it. The other sections show the last run.',
+        };
+  return { chart, section: { ...heading, parts: [table, cpus] } };
 }
 
-function rampCharts(text: string, steps: readonly Step[]): LineChart[] {
+function rampCharts(text: string, steps: readonly Step[]): [latency: LineChart, cpus: LineChart] {
   const { figure, bound } = parseObjective(text);
   const points = (...names: readonly string[]): Point[] =>
     steps.map(({ rate, figures }) => [rate, ...names.map((name) => figures[name] ?? null)]);
@@ -165,7 +184,7 @@ function rampCharts(text: string, steps: readonly Step[]): LineChart[] {
       scale: 'log',
       xUnit: 'tasks/s',
       series: [latency],
-      limits: figure.startsWith(name) ? [{ value: bound, text }] : [],
+      limits: figure.startsWith(name) ? [{ value: bound, text: `limit of ${figureTitle(figure)}` }] : [],
     },
     {
       kind: 'lines',

@@ -1,6 +1,7 @@
 /** What reads of a master cost, in results, reports and comparisons. */
 import { valueText } from '../../charts/units.js';
-import type { ComparedRow, Section } from '../report/report.js';
+import type { Section } from '../report/report.js';
+import type { FigureRow } from './figures.js';
 
 export interface ReadFigures {
   readonly name: string;
@@ -42,12 +43,13 @@ export function readSections(result: WithReads): Section[] {
   return [{ title: 'Readers', parts: [{ kind: 'table', columns, rows: table.rows }] }];
 }
 
-export function comparedReads(results: readonly WithReads[]): ComparedRow[] {
+export function comparedReads(results: readonly WithReads[]): FigureRow[] {
   const names = new Set(results.flatMap(({ reads = [] }) => reads.map(({ name }) => name)));
   return [...names].flatMap((name) =>
-    (['cpuMs', 'longestWaitMs'] as const).map((field): ComparedRow => {
+    (['cpuMs', 'longestWaitMs'] as const).map((field): FigureRow => {
       const values = results.map(({ reads }) => reads?.find((read) => read.name === name)?.[field] ?? null);
-      return { name: `${name}: ${field}`, unit: 'ms', better: 'less', values };
+      const { title } = COLUMNS.find((column) => column.field === field)!;
+      return { name: `${name}: ${field}`, title: `${name}: ${title}`, unit: 'ms', better: 'less', values };
     }),
   );
 }

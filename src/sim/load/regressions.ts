@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { estimate } from '../report/estimate.js';
 import type { Change, Comparison, Side } from '../report/regression.js';
 import { trimmedCount } from '../report/t-test.js';
+import { faultOf } from './answer.js';
 import { comparedRows } from './comparison.js';
 import { effectiveParameters } from './effective-parameters.js';
-import { FIGURE_NAMES } from './figures.js';
-import { faultOf } from './load-report.js';
+import { FIGURE_NAMES, type FigureRow } from './figures.js';
 import { heldRate } from './ramp.js';
 import type { LoadResult } from './result.js';
 import { hasSteadyRate } from './scenarios.js';
@@ -65,7 +65,7 @@ function otherSettings(a: LoadResult, b: LoadResult): string[] {
 }
 
 /** The runs of a side may have several seeds, if each side has the same ones. */
-function otherWork(sides: readonly Tests[]): string[] {
+export function otherWork(sides: readonly Tests[]): string[] {
   const baseline = sides[0]!;
   const first = baseline.runs[0]!;
   const seedsOf = ({ runs }: Tests): Set<number> => new Set(runs.map(({ result }) => result.setup.seed));
@@ -125,24 +125,41 @@ function otherLoad({ runs }: Tests): number {
   return estimate([shares]).median;
 }
 
+/** Whether other programs loaded the machine clearly more on one side. */
+export function isUneven(a: Tests, b: Tests): boolean {
+  return Math.abs(otherLoad(a) - otherLoad(b)) >= BUSIER_SHARE;
+}
+
+export function isMainFigure({ name, unit, better }: FigureRow, baseline: LoadResult): boolean {
+  // Memory per agent and per task depend on when the master has collected garbage.
+  if (better === undefined || unit === 'bytes') return false;
+
+  // Two searches end at different rates, so their other figures cannot be compared.
+  return looksForRate(baseline) ? name === 'heldRate' : STEADY_FIGURES.includes(name) || !FIGURE_NAMES.has(name);
+}
+
 function compareWith(baseline: Tests, side: Tests): Comparison {
   const results = [...baseline.runs, ...side.runs].map(({ result }) => result);
   const wasBusier = otherLoad(side) - otherLoad(baseline) >= BUSIER_SHARE;
 
-  // Two searches end at different rates, so their other figures cannot be compared.
-  const isJudged = (name: string): boolean =>
-    looksForRate(results[0]!) ? name === 'heldRate' : STEADY_FIGURES.includes(name) || !FIGURE_NAMES.has(name);
-
   const changes: Change[] = [];
   const missing: string[] = [];
-  for (const { name, unit, better, values } of comparedRows(results)) {
+  for (const row of comparedRows(results)) {
+    const { name, title, better, values } = row;
     const before = values.slice(0, baseline.runs.length).filter((value) => value !== null);
     const after = values.slice(baseline.runs.length).filter((value) => value !== null);
-    // Memory per agent and per task depend on when the master has collected garbage.
-    if (better === undefined || before.length === 0 || unit === 'bytes' || !isJudged(name)) continue;
+    if (better === undefined || before.length === 0 || !isMainFigure(row, results[0]!)) continue;
 
     if (after.length === 0) missing.push(`${side.name} has no ${name}`);
-    else changes.push({ name: `${side.name}: ${name}`, better, before, after, wasBusier });
+    else
+      changes.push({
+        name: `${side.name}: ${name}`,
+        title: `${title} of ${side.name}`,
+        better,
+        before,
+        after,
+        wasBusier,
+      });
   }
 
   const { faults, doubts } = missedRates(baseline, side);

@@ -23,11 +23,19 @@ const MAX_RATE = 10_000_000;
 /** A run without enough data is repeated once, this many times as long. */
 const STRETCH = 3;
 
-type RunAt<R> = (rate: number, isLong: boolean, stretch: number) => Promise<R>;
+/** `shortRunsLeft`: how many short runs follow at least, if the bisection goes as usual. */
+type RunAt<R> = (rate: number, isLong: boolean, stretch: number, shortRunsLeft: number) => Promise<R>;
 
 /** Three significant digits. */
 function rounded(rate: number): number {
   return Number(rate.toPrecision(3));
+}
+
+/** The runs that bisect a range, after the next one. An open range first needs a run that closes it to a factor of two. */
+function shortRunsAfter(low: number, high: number): number {
+  const isOpenRange = low === 0 || high === Infinity;
+  const bisections = Math.ceil(Math.log2(Math.log(isOpenRange ? 2 : high / low) / Math.log(PRECISION)));
+  return Math.max(0, isOpenRange ? bisections : bisections - 1);
 }
 
 function isBroken({ isCut, failure, problems }: Measured): boolean {
@@ -48,12 +56,16 @@ export async function searchRate<R extends Measured>(
 ): Promise<{ readonly last: R; readonly search: Search }> {
   const trials: Trial[] = [];
   let last!: R;
+  // The highest rate that has passed or was too low to be judged, and the lowest that has failed.
+  let low = 0;
+  let high = Infinity;
+
   const search = (): Search => {
     const confirmed = trials.find(({ isLong, hasPassed }) => isLong && hasPassed);
     return { limit: limit.text, trials, rate: confirmed?.verdict?.rate ?? confirmed?.rate ?? null };
   };
   const runOnce = async (rate: number, isLong: boolean, stretch: number): Promise<Trial> => {
-    last = await runAt(rate, isLong, stretch);
+    last = await runAt(rate, isLong, stretch, isLong ? 0 : shortRunsAfter(low, high));
     const { steady: figures, verdict } = last;
     const hasPassed = verdict !== undefined && isPass(verdict) && !isBroken(last);
     const trial = {
@@ -75,9 +87,6 @@ export async function searchRate<R extends Measured>(
     return isOpen(trial) && !isHopeless() ? runOnce(rate, isLong, STRETCH) : trial;
   };
 
-  // The highest rate that has passed or was too low to be judged, and the lowest that has failed.
-  let low = 0;
-  let high = Infinity;
   for (let rate = firstRate; rate >= MIN_RATE && rate <= MAX_RATE && rate > low && rate < high;) {
     const trial = await run(rate, false);
     if (isHopeless()) return { last, search: search() };

@@ -251,7 +251,7 @@ function busiest(evidence: Evidence): Outcome {
   return generatorUse >= SATURATED && ownCpus > masterCpus ? 'generator' : 'master';
 }
 
-const DISTORTION_TEXTS: Readonly<Record<Distortion, string>> = {
+export const DISTORTION_TEXTS: Readonly<Record<Distortion, string>> = {
   generator: 'pauses of the generator explain the latency',
   machine: 'the saturated machine adds to the latency',
 };

@@ -1,75 +1,110 @@
-/** Bar charts of a report, or as a file: groups of horizontal bars on a logarithmic scale. */
+/** Bar charts of a report, or as a file: groups of horizontal bars on a linear scale from zero. */
 import { element, escaped, markupOf, type SvgElement } from '../../charts/markup.js';
 import { type Mark, plot } from '../../charts/plot.js';
-import { extent, logScale, plainScale } from '../../charts/scale.js';
+import { linearScale, plainScale } from '../../charts/scale.js';
 import { valueText } from '../../charts/units.js';
-import type { BarChart } from './report.js';
+import type { BarChart, Color } from './report.js';
+import { LIGHT } from './style.js';
 
 const WIDTH = 740;
-const MARGIN = { left: 150, right: 120, top: 16, bottom: 0 };
+const AXIS_HEIGHT = 18;
+const MAX_TICKS = 6;
 
 /** Heights in pixels: of the row of a bar, of the bar itself, and of the room above and below a group. */
-const ROW = 14;
-const BAR = 12;
-const PADDING = 6;
+const ROW = 17;
+const BAR = 14;
+const PADDING = 3;
+
+/** The margins are estimated from the lengths of their texts. */
+const LETTER_WIDTH = 6.6;
+const MAX_LETTERS = 44;
 
 /** A file has no page around it, and may be shown on a dark one. */
-const FILE_STYLE = 'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }';
+const FILE_STYLE =
+  'svg { font: 12px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 } ' +
+  '.mark { stroke: #5b6675; stroke-dasharray: 4 3 } .title { font-size: 15px; font-weight: 600 }';
+const FILE_HEADING = { height: 50, left: 12, title: 22, key: 42 };
 
-/** Here y counts pixels from the top. */
-function marksOf(chart: BarChart): { readonly marks: Mark[]; readonly height: number } {
-  const marks: Mark[] = [];
-  let y = 0;
-  for (const { label, bars } of chart.groups) {
-    y += PADDING;
-    marks.push({ kind: 'text', x: 0, y: y + (bars.length * ROW) / 2, side: 'left', text: label });
-
-    for (const bar of bars) {
-      const text = bar.text ?? valueText(bar.value, chart.unit);
-      const x = bar.value > 0 ? bar.value : 0;
-      marks.push({ kind: 'rect', x: [0, x], y: [y, y + BAR], fill: bar.color, title: `${bar.label}: ${text}` });
-      marks.push({ kind: 'text', x, y: y + BAR / 2, side: 'right', text });
-      y += ROW;
-    }
-    y += PADDING;
-  }
-  return { marks, height: y };
+/** A page has its colors in variables, which follow the light or dark mode. */
+function pageColor(color: Color): string {
+  return typeof color === 'number' ? `var(--c${color % LIGHT.length})` : `var(--${color})`;
 }
 
-function plotOf(chart: BarChart, compared: readonly BarChart[], more: readonly Mark[] = []): SvgElement {
-  const groups = compared.filter(({ unit }) => unit === chart.unit).flatMap((one) => one.groups);
-  const values = groups.flatMap(({ bars }) => bars.map((bar) => bar.value)).filter((value) => value > 0);
-  const { marks, height } = marksOf(chart);
+function fileColor(color: Color): string {
+  return typeof color === 'number' ? LIGHT[color % LIGHT.length]! : '#6b7280';
+}
 
+function shortened(label: string): string {
+  return label.length > MAX_LETTERS ? `…${label.slice(1 - MAX_LETTERS)}` : label;
+}
+
+function marginFor(texts: readonly string[]): number {
+  return Math.ceil(LETTER_WIDTH * (2 + Math.max(0, ...texts.map(({ length }) => length))));
+}
+
+function plotOf({ title, unit, groups, reference }: BarChart, fillOf: (color: Color) => string, top = 0): SvgElement {
+  const marks: Mark[] = reference === undefined ? [] : [{ kind: 'rule', class: 'mark', axis: 'x', at: reference }];
+  const texts: string[] = [];
+
+  // Here y counts pixels from the top.
+  let y = 0;
+  for (const { label, bars } of groups) {
+    y += PADDING * Math.min(bars.length, 2);
+    marks.push({
+      kind: 'text',
+      x: 0,
+      y: y + (bars.length * ROW - (ROW - BAR)) / 2,
+      side: 'left',
+      text: shortened(label),
+    });
+
+    for (const bar of bars) {
+      const text = bar.text ?? valueText(bar.value, unit);
+      const x = bar.value > 0 ? bar.value : 0;
+      marks.push({ kind: 'rect', x: [0, x], y: [y, y + BAR], fill: fillOf(bar.color), title: `${bar.label}: ${text}` });
+      marks.push({ kind: 'text', x, y: y + BAR / 2, side: 'right', text });
+      texts.push(text);
+      y += ROW;
+    }
+    y += PADDING * Math.min(bars.length, 2);
+  }
+
+  const values = groups.flatMap(({ bars }) => bars.map(({ value }) => value)).filter(Number.isFinite);
+  const left = marginFor(groups.map(({ label }) => shortened(label)));
   return plot({
     width: WIDTH,
-    height: MARGIN.top + height,
-    margin: MARGIN,
-    label: chart.title,
-    x: logScale(...extent(values), chart.unit),
-    y: plainScale(height, 0),
+    height: top + AXIS_HEIGHT + y,
+    margin: { left, right: marginFor(texts), top: top + AXIS_HEIGHT, bottom: 0 },
+    label: title,
+    x: linearScale(0, Math.max(reference ?? 0, ...values), unit, MAX_TICKS, false),
+    y: plainScale(y, 0),
     axes: ['top'],
-    marks: [...marks, ...more],
+    marks,
   });
 }
 
-/** The chart with its title and legend. Its axis spans the `compared` charts with its unit, of which it is one. */
-export function barChart(chart: BarChart, compared: readonly BarChart[]): string {
+/** The chart with its title and legend. */
+export function barChart(chart: BarChart): string {
   const key = chart.key.map(
-    ({ text, color }) => `<span><i style="background:${escaped(color)}"></i>${escaped(text)}</span>`,
+    ({ text, color }) => `<span><i style="background:${escaped(pageColor(color))}"></i>${escaped(text)}</span>`,
   );
   return (
     `<figure class="bars"><figcaption>${escaped(chart.title)}</figcaption><p class="key">${key.join('')}</p>` +
-    `${markupOf(plotOf(chart, compared))}</figure>`
+    `${markupOf(plotOf(chart, pageColor))}</figure>`
   );
 }
 
-/** The content of an SVG file, with the legend in the right margin. */
+/** The content of an SVG file, with title and legend above the bars. */
 export function barChartFile(chart: BarChart): string {
-  const key = chart.key.map(({ text, color }, i): Mark => {
-    return { kind: 'text', x: Infinity, y: ROW * (i + 1), side: 'right', text: `■ ${text}`, fill: color };
+  const { attributes, children } = plotOf(chart, fileColor, FILE_HEADING.height);
+  const key = chart.key.map(({ text, color }, at) => {
+    return element('tspan', { fill: fileColor(color), dx: at === 0 ? 0 : ROW }, `■ ${text}`);
   });
-  const { attributes, children } = plotOf(chart, [chart], key);
+  const heading = [
+    element('text', { class: 'title', x: FILE_HEADING.left, y: FILE_HEADING.title }, chart.title),
+    element('text', { x: FILE_HEADING.left, y: FILE_HEADING.key }, ...key),
+  ];
+
   const root = { xmlns: 'http://www.w3.org/2000/svg', width: WIDTH, ...attributes };
-  return `${markupOf(element('svg', root, element('style', {}, FILE_STYLE), ...children))}\n`;
+  return `${markupOf(element('svg', root, element('style', {}, FILE_STYLE), ...heading, ...children))}\n`;
 }

@@ -13,7 +13,7 @@ export const MIN_SAMPLES = 3;
 const MIN_SAMPLES_FOR_QUARTILES = 5;
 
 /** Equal code differs by this factor from process to process, even on a quiet machine. */
-const MIN_RATIO = 1.1;
+export const MIN_RATIO = 1.1;
 
 /** The quantile (0 to 1) of sorted samples, with linear interpolation. */
 export function quantile(ordered: readonly number[], share: number): number {

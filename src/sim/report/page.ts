@@ -2,22 +2,26 @@
 import { barChart } from './bar-chart.js';
 import { lineChart } from './line-chart.js';
 import { attribute, escaped } from '../../charts/markup.js';
-import type { Part, Report, Section } from './report.js';
+import type { Facts, Part, Report, Section } from './report.js';
 import { SCRIPT, STYLE } from './style.js';
 import { comparison, table } from './table.js';
 
 /** Minimum number of sections for a navigation bar. */
 const MIN_SECTIONS_FOR_NAVIGATION = 4;
 
-function partOf(part: Part, section: Section): string {
+function factList({ facts }: Facts): string {
+  const items = facts.map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`);
+  return `<dl>${items.join('')}</dl>`;
+}
+
+function partOf(part: Part): string {
   switch (part.kind) {
     case 'lines':
       return lineChart(part);
     case 'bars':
-      return barChart(
-        part,
-        section.parts.filter((other) => other.kind === 'bars'),
-      );
+      return barChart(part);
+    case 'facts':
+      return factList(part);
     case 'table':
       return table(part);
     case 'comparison':
@@ -35,22 +39,21 @@ function sectionOf(section: Section): string {
   const about = section.about === undefined ? '' : `<p class="note">${escaped(section.about)}</p>`;
   return (
     `<section id="${escaped(idOf(section))}"><h2>${escaped(section.title)}</h2>${about}` +
-    `<div class="parts">${section.parts.map((part) => partOf(part, section)).join('\n')}</div></section>`
+    `<div class="parts">${section.parts.map(partOf).join('\n')}</div></section>`
   );
 }
 
 /** The complete file. */
-export function reportPage({ title, subtitle, facts, sections }: Report): string {
+export function reportPage({ title, answer, chart, sections }: Report): string {
   const links = sections.map((section) => {
     return `<a href="#${escaped(idOf(section))}">${escaped(section.id ?? section.title)}</a>`;
   });
-  const known = (facts ?? []).map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`);
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>${escaped(title)}</title><style>${STYLE}</style></head><body>
 <header><h1>${escaped(title)}</h1>
-${subtitle === undefined ? '' : `<p class="note">${escaped(subtitle)}</p>`}
-${known.length === 0 ? '' : `<dl>${known.join('')}</dl>`}</header>
+<p class="answer">${escaped(answer)}</p>
+${chart === undefined ? '' : partOf(chart)}</header>
 ${sections.length < MIN_SECTIONS_FOR_NAVIGATION ? '' : `<nav>${links.join(' · ')}</nav>`}
 <main>${sections.map(sectionOf).join('\n')}</main>
 <script>${SCRIPT}</script>

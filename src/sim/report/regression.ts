@@ -12,7 +12,9 @@ export interface Side<Result> {
 
 /** A figure in each run of the baseline, and in each later run. */
 export interface Change {
+  /** For scripts, and for people. */
   readonly name: string;
+  readonly title: string;
   readonly better: 'more' | 'less';
   readonly before: readonly number[];
   readonly after: readonly number[];
@@ -38,18 +40,28 @@ export interface Judgement {
 }
 
 /** Noise does not explain such a factor between all runs of two sides, however few they are. */
-const GROSS_FACTOR = { usual: 3, busier: 10 };
+export const GROSS_FACTOR = { usual: 3, busier: 10 };
 
 /** A pass rules out this factor on top of the threshold. Ruling out the threshold itself takes many times the runs. */
 const PASS_MARGIN = 1.25;
 
 const CONFIDENCE = 0.95;
 
-/** The accepted chance that noise fails any figure of equal code. It is low because users compare again after each run. */
-const FALSE_ALARMS = 0.005;
+/** Users compare again after each run until the gate decides. Over 20 runs, these chances add up to about 5 %. */
+const WRONG_PASSES = 0.01;
+
+/** The accepted chance that noise fails any figure of equal code. It falls as more runs mean more comparisons. */
+function falseAlarms({ before, after }: Change): number {
+  return Math.min(0.005, 0.02 / Math.min(before.length, after.length));
+}
 
 /** Stands for 0, which has no logarithm, and absorbs rounding errors at the bounds. */
 const TINY = 1e-12;
+
+/** Noise is proportional to a figure, so tests are on logarithms. */
+export function logarithmOf(value: number): number {
+  return Math.log(Math.max(value, TINY));
+}
 
 /** With fewer runs a side, one lucky repetition could decide. */
 const LEAST_RUNS_FOR_SHORTEST = 3;
@@ -79,9 +91,9 @@ interface Finding extends Omit<Judgement, 'basis'> {
 }
 
 function judgeRuns(change: Change, threshold: number, figures: number): Finding {
-  // Noise is proportional to a figure, so the test is on logarithms. A higher cost is always worse.
+  // A higher cost is always worse.
   const sign = change.better === 'less' ? 1 : -1;
-  const cost = (value: number): number => sign * Math.log(Math.max(value, TINY));
+  const cost = (value: number): number => sign * logarithmOf(value);
   const before = change.before.map(cost);
   const after = change.after.map(cost);
   const allowed = cost(1 + sign * threshold) + TINY;
@@ -93,13 +105,13 @@ function judgeRuns(change: Change, threshold: number, figures: number): Finding 
 
   if (mean <= allowed) {
     const isEveryRunWithin = Math.max(...after) - Math.min(...before) <= allowed;
-    const isBounded = confidenceAbove(allowed + Math.log(PASS_MARGIN)) <= 1 - CONFIDENCE;
+    const isBounded = confidenceAbove(allowed + Math.log(PASS_MARGIN)) <= WRONG_PASSES;
     return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening, isSuspect };
   }
 
   const gross = Math.log(change.wasBusier ? GROSS_FACTOR.busier : GROSS_FACTOR.usual) - TINY;
   const isGross = Math.min(...after) - Math.max(...before) >= Math.max(gross, allowed);
-  const isSignificant = isLikelyBeyond && confidenceAbove(0) >= 1 - FALSE_ALARMS / figures;
+  const isSignificant = isLikelyBeyond && confidenceAbove(0) >= 1 - falseAlarms(change) / figures;
   return {
     outcome: isGross || (isSignificant && !change.wasBusier) ? 'failed' : 'inconclusive',
     worsening,

@@ -6,14 +6,17 @@
  * (`tasks/s`), and an empty unit shows only the number. All texts are plain text; HTML in them is escaped.
  */
 import type { Unit } from '../../charts/units.js';
+import type { Shift } from './shift.js';
 
 export type { Unit };
 
 export interface Report {
   readonly title: string;
-  readonly subtitle?: string;
-  /** Names and values at the top of the page: test conditions, totals. */
-  readonly facts?: readonly (readonly [name: string, value: string])[];
+  /** What was found, in one or two sentences. The page opens with it. */
+  readonly answer: string;
+  /** The one chart that shows the answer; absent: there are no figures. */
+  readonly chart?: BarChart | LineChart | undefined;
+  /** Methods and the machine come last. */
   readonly sections: readonly Section[];
 }
 
@@ -26,7 +29,7 @@ export interface Section {
   readonly parts: readonly Part[];
 }
 
-export type Part = LineChart | BarChart | Table | Comparison | Paragraph;
+export type Part = LineChart | BarChart | Table | Comparison | Facts | Paragraph;
 
 /** Lines over time. Consecutive charts are shown side by side if the page is wide enough. */
 export interface LineChart {
@@ -62,15 +65,20 @@ export interface Series {
 /** x, then one value, or one per level; null (or NaN) is a gap. */
 export type Point = readonly [x: number, ...values: (number | null)[]];
 
-/** Groups of horizontal bars on a logarithmic scale. The bar charts of a section share an axis for each unit. */
+/** Groups of horizontal bars on a linear scale from zero. */
 export interface BarChart {
   readonly kind: 'bars';
   readonly title: string;
   readonly unit: Unit;
   readonly groups: readonly BarGroup[];
   /** The legend of the colors. */
-  readonly key: readonly { readonly text: string; readonly color: string }[];
+  readonly key: readonly { readonly text: string; readonly color: Color }[];
+  /** A vertical line, as at a ratio of 1. */
+  readonly reference?: number;
 }
+
+/** An index in the palette, or a meaning. `muted` is for what may be noise. */
+export type Color = number | 'good' | 'bad' | 'muted';
 
 export interface BarGroup {
   readonly label: string;
@@ -82,8 +90,7 @@ export interface Bar {
   readonly value: number;
   /** Text at the end of the bar; absent: the value. */
   readonly text?: string;
-  /** A CSS color. */
-  readonly color: string;
+  readonly color: Color;
 }
 
 export interface Table {
@@ -108,7 +115,7 @@ export interface MarkedCell {
   readonly value: string | number | null;
   /** Tooltip of the cell. */
   readonly hint?: string;
-  readonly tone?: 'best' | 'good' | 'bad';
+  readonly tone?: 'good' | 'bad';
 }
 
 /** Compares runs: one column per run, with ratios to the first run. */
@@ -122,15 +129,21 @@ export interface Comparison {
 export interface ComparedRow {
   readonly name: string;
   readonly unit: Unit;
-  /** Which direction is better; determines the color of the ratios. */
-  readonly better?: 'more' | 'less';
   /** One value per run. */
   readonly values: readonly (number | null)[];
+  /** For each run, how it differs from the first. Only `better` and `worse` have a color. */
+  readonly shifts?: readonly (Shift | null)[];
+}
+
+/** Names and values: totals, or the conditions of a test. */
+export interface Facts {
+  readonly kind: 'facts';
+  readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
 export interface Paragraph {
   readonly kind: 'text';
   readonly text: string;
-  /** `note` is small, `bad` is highlighted. */
-  readonly tone?: 'note' | 'bad';
+  /** `note` is small, `bad` is highlighted, and `finding` is the answer of a section. */
+  readonly tone?: 'note' | 'bad' | 'finding';
 }

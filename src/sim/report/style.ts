@@ -3,20 +3,23 @@
  * light or dark mode of the browser. Text in charts grows on narrow screens, where charts shrink.
  */
 
-const LIGHT = ['#0067b0', '#d1570b', '#00875f', '#a23b8f', '#8a6d00', '#3a9bd9', '#b3261e', '#6b7280'];
+export const LIGHT = ['#0067b0', '#d1570b', '#00875f', '#a23b8f', '#8a6d00', '#3a9bd9', '#b3261e', '#6b7280'];
 const DARK = ['#5cb2f5', '#ff9a57', '#3fcf9f', '#e08fd0', '#e2c044', '#a5d8ff', '#ff8a80', '#a3aab5'];
 
 const colors = (palette: readonly string[]): string => palette.map((color, i) => `--c${i}: ${color};`).join(' ');
 
 export const STYLE = `
 :root { color-scheme: light dark; --ink: #1c2430; --paper: #fff; --soft: #5b6675; --rule: #d9dee5; --good: #00704f;
-  --bad: #b3261e; ${colors(LIGHT)} }
+  --bad: #b3261e; --muted: #a3aab5; ${colors(LIGHT)} }
 @media (prefers-color-scheme: dark) { :root { --ink: #e4e8ee; --paper: #14181e; --soft: #9aa5b4; --rule: #333b47;
-  --good: #3fcf9f; --bad: #ff8a80; ${colors(DARK)} } }
+  --good: #3fcf9f; --bad: #ff8a80; --muted: #5b6675; ${colors(DARK)} } }
 * { box-sizing: border-box; }
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 76rem; margin: 0 auto; padding: 1.5rem 1rem 4rem;
   color: var(--ink); background: var(--paper); }
-h1 { font-size: 1.6rem; line-height: 1.25; margin: 0; } h2 { font-size: 1.2rem; margin: 2.5rem 0 0.3rem; }
+h1 { font-size: 1rem; color: var(--soft); margin: 0; }
+.answer { font-size: 1.5rem; line-height: 1.35; font-weight: 600; margin: 0.4rem 0 1.5rem; overflow-wrap: anywhere; }
+.finding { font-size: 1.05rem; } header .lines { max-width: 48rem; }
+h2 { font-size: 1.2rem; margin: 2.5rem 0 0.3rem; }
 p { margin: 0.3rem 0; max-width: 60rem; } .note { color: var(--soft); font-size: 0.9em; }
 a { color: var(--c0); } nav { margin: 1rem 0; }
 dl { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(11rem, 42%), 1fr)); gap: 0.7rem 1.5rem;
@@ -26,7 +29,8 @@ dt { color: var(--soft); font-size: 0.85em; } dd { margin: 0; overflow-wrap: any
   gap: 0.8rem 2rem; }
 .parts > :not(.lines) { grid-column: 1 / -1; }
 figure { margin: 0; min-width: 0; position: relative; container-type: inline-size; break-inside: avoid; }
-figcaption { font-weight: 600; } .bars svg { max-width: 46rem; min-width: 34rem; } .bars { overflow-x: auto; }
+figcaption { font-weight: 600; } .bars svg { max-width: 52rem; min-width: 34rem; font-size: 12px; }
+.bars { overflow-x: auto; }
 .key { font-size: 0.85em; color: var(--soft); margin: 0 0 0.2rem; }
 .key span { display: inline-block; margin-right: 1rem; }
 .key i { display: inline-block; width: 0.8em; height: 0.8em; margin-right: 0.35em; border-radius: 2px;
@@ -49,7 +53,7 @@ table { border-collapse: collapse; font-size: 0.93em; margin: 0.4rem 0; font-var
 th, td { padding: 0.2rem 0.8rem; text-align: right; border-bottom: 1px solid var(--rule); vertical-align: top;
   white-space: nowrap; }
 thead th { color: var(--soft); font-weight: 600; } tbody th { font-weight: 400; } th:first-child { padding-left: 0; }
-th.text, td.text, tbody th { text-align: left; } td.text { white-space: normal; } .best { font-weight: 600; }
+th.text, td.text, tbody th { text-align: left; } td.text { white-space: normal; }
 .good { color: var(--good); } .bad { color: var(--bad); font-weight: 600; }
 @media print { body { max-width: none; padding: 0; font-size: 10pt; } nav { display: none; }
   .parts { grid-template-columns: 1fr 1fr; gap: 0.5rem 1rem; } .key i, .band { print-color-adjust: exact; }

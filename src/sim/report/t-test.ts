@@ -1,4 +1,7 @@
-/** Student's t-test on trimmed means (Yuen and Dixon), so that a run which the machine has disturbed decides nothing. */
+/**
+ * Yuen's t-test on trimmed means, so that a run which the machine has disturbed decides nothing. As in Welch's test,
+ * each side has a noise of its own.
+ */
 
 /** How many of so many samples are set aside at each end. */
 export function trimmedCount(count: number): number {
@@ -41,7 +44,7 @@ export function studentCdf(t: number, degrees: number): number {
 
 export interface Difference {
   readonly mean: number;
-  /** The confidence that the true difference is above a bound. It is 0.5 if single samples leave the noise unknown. */
+  /** The confidence that the true difference is above a bound. It is 0.5 if a side has one sample, and so an unknown noise. */
   readonly confidenceAbove: (bound: number) => number;
 }
 
@@ -51,9 +54,16 @@ export function differenceOf(before: readonly number[], after: readonly number[]
   const b = trim(after);
   const mean = b.mean - a.mean;
 
-  const degrees = a.count + b.count - 2;
-  if (degrees === 0) return { mean, confidenceAbove: () => 0.5 };
+  const fewest = Math.min(a.count, b.count);
+  if (fewest === 1) return { mean, confidenceAbove: () => 0.5 };
 
-  const error = Math.sqrt(((a.squares + b.squares) / degrees) * (1 / a.count + 1 / b.count));
+  const ofA = a.squares / (a.count * (a.count - 1));
+  const ofB = b.squares / (b.count * (b.count - 1));
+  const error = Math.sqrt(ofA + ofB);
+  if (error === 0) return { mean, confidenceAbove: (bound) => (1 + Math.sign(mean - bound)) / 2 };
+
+  // Welch's degrees of freedom are too many if the smaller side seems quiet by chance, so unequal sides get the least.
+  const gain = a.count === b.count ? (ofA + ofB) ** 2 / (ofA ** 2 + ofB ** 2) : 1;
+  const degrees = Math.round(gain * (fewest - 1));
   return { mean, confidenceAbove: (bound) => studentCdf((mean - bound) / error, degrees) };
 }

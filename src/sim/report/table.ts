@@ -32,16 +32,15 @@ export function table({ title, columns, rows }: Table): string {
   );
 }
 
-/** Smaller differences are neither better nor worse. */
-const SIGNIFICANT = 0.02;
-
-function ratioCell(row: ComparedRow, value: number | null): Cell {
-  const first = row.values[0] ?? null;
+function ratioCell({ values, shifts }: ComparedRow, run: number): MarkedCell | null {
+  const first = values[0] ?? null;
+  const value = values[run] ?? null;
   if (value === null || first === null || first === 0) return null;
-  const ratio = value / first;
-  const text = timesText(ratio);
-  if (row.better === undefined || Math.abs(ratio - 1) < SIGNIFICANT) return text;
-  return { value: text, tone: ratio > 1 === (row.better === 'more') ? 'good' : 'bad' };
+
+  const shift = shifts?.[run];
+  const text = timesText(value / first);
+  if (shift !== 'better' && shift !== 'worse') return { value: text };
+  return { value: `${text}, ${shift}`, tone: shift === 'better' ? 'good' : 'bad' };
 }
 
 /** Two runs have separate columns for ratios; more runs have the ratios after the values. */
@@ -61,10 +60,9 @@ function ratiosInCells({ title, runs, rows }: Comparison): string {
       ...runs.map((_, i): Cell => {
         const value = row.values[i] ?? null;
         if (value === null) return null;
-        const ratio = i === 0 ? null : ratioCell(row, value);
+        const ratio = i === 0 ? null : ratioCell(row, i);
         const text = valueText(value, row.unit);
-        if (ratio === null || typeof ratio === 'number') return text;
-        return typeof ratio === 'string' ? `${text} (${ratio})` : { ...ratio, value: `${text} (${ratio.value})` };
+        return ratio === null ? text : { ...ratio, value: `${text} (${ratio.value})` };
       }),
     ]),
   });
@@ -81,7 +79,7 @@ function ratiosInColumns({ title, runs, rows }: Comparison): string {
       ...runs.flatMap((_, i) => {
         const value = row.values[i] ?? null;
         const cell = value === null ? null : valueText(value, row.unit);
-        return i === 0 ? [cell] : [cell, ratioCell(row, value)];
+        return i === 0 ? [cell] : [cell, ratioCell(row, i)];
       }),
     ]),
   });

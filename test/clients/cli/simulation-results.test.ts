@@ -121,7 +121,7 @@ test('a sorter that has nothing to order gets a warning', async () => {
   assert.match((await sim('trace', apart, '--role-sorter', 'hdrf')).err, /--role-sorter had no effect/);
 
   const crowd = 'synthetic --tasks 200 --agents 2 --frameworks 4 --roles 1 --load 50 --task-length 5secs'.split(' ');
-  assert.equal((await sim(...crowd, ...sorter)).err, '');
+  assert.doesNotMatch((await sim(...crowd, ...sorter)).err, /warning/);
 });
 
 test('--csv has one row for each task, also for those that run or wait at the end', async () => {
@@ -194,4 +194,26 @@ test('a load test counts the failures of a sorter since its start, also across a
     await watch.update();
   }
   assert.equal(watch.sorters.roleSorter.failures, 3);
+});
+
+test('a simulation answers with its waits, or with the figures in which its runs differ', async () => {
+  const starving = ['hdrf-starvation', '--until', '2mins', '--policy'];
+  const { err } = await sim(...starving, 'drf,hdrf');
+  assert.match(
+    err,
+    /^With hdrf, the fairness index is highest.* with drf\. With hdrf, the role science\/training gets its largest/,
+  );
+  assert.match(
+    (await sim(...starving, 'drf,weighted')).err,
+    /^Waits, fairness and shares hardly differ between drf and/,
+  );
+
+  const two = [
+    'trace',
+    file('two.csv', 'submit,duration,cpu,mem,count', '0,60,1,64,2'),
+    '--agents',
+    '1*cpus:1;mem:1024',
+  ];
+  assert.match((await sim(...two)).err, /^All 2 tasks ended after 12\d s, with .* of the cpus in use/);
+  assert.match((await sim(...two, '--policy', 'plan')).err, /^The order hardly changes the mean wait/);
 });

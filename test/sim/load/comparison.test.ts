@@ -3,6 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
+import { loadAnswer } from '../../../src/sim/load/answer.js';
+import { comparisonAnswer, comparisonReport } from '../../../src/sim/load/comparison-report.js';
+import { loadReport } from '../../../src/sim/load/load-report.js';
+import { reportPage } from '../../../src/sim/report/page.js';
 import type { Row } from '../../../src/sim/load/figures.js';
 import { noCounts } from '../../../src/sim/load/measures.js';
 import { PROFILES } from '../../../src/sim/load/profiles.js';
@@ -212,4 +216,60 @@ test('a backlog during an outage is not presented as the limit of the master', (
   const events = [{ atMs: 15_000, text: 'connections to the master lost' }];
   assert.match(resultText(result({ verdict, events })), /^verdict +limited by the master, which was away;/m);
   assert.match(resultText(result({ verdict })), /^verdict +limited by the master$/m);
+});
+
+const TERMINAL = { isTerminal: true, columns: 80 };
+
+test('the answer of a test names its rate and its latency, and says so if only the rate is good', () => {
+  const timed = (p99: number, outcome: Outcome = 'held', more = {}) => {
+    const steady = { launchesPerSecond: 200, 'taskLatencyMs.p50': 4, 'taskLatencyMs.p99': p99 };
+    return loadAnswer(result({ steady, verdict: verdictOf(outcome), ...more }));
+  };
+
+  assert.equal(
+    timed(9),
+    'The master held 1,000 tasks a second on 100 agents. A task was delayed by 4 ms in the median, and by 9 ms at p99.',
+  );
+  assert.match(timed(2500), /^The master held 1,000 .*, but some tasks waited long\. .* 2\.5 s at p99\.$/);
+  assert.match(timed(2500, 'cluster'), /^The test fell behind its rate of 1,000 .*cluster's size: 200 tasks a second/);
+  assert.match(timed(9, 'held', { isCut: true }), /^The test was interrupted\. The master held/);
+  assert.match(
+    timed(9, 'held', { problems: ['5 tasks are left'] }),
+    /^The check at the end failed: 5 tasks are left\./,
+  );
+  assert.match(
+    timed(9, 'held', { verdict: { ...verdictOf('inconclusive'), lacks: 'tasks' } }),
+    /^No verdict: fewer than/,
+  );
+
+  const marks = [
+    { atMs: 1000, text: 'master killed' },
+    { atMs: 3500, text: 'all agents have reconnected' },
+  ];
+  assert.match(timed(9, 'held', { marks }), /was killed: all agents have reconnected after 2\.5 s\.$/);
+});
+
+test('a growing rate answers with the highest rate and what ended it, and fits a terminal', () => {
+  const grown = ramp(true, step(1000, {}), step(2000, { 'offerLatencyMs.p99': 250 }));
+  const answer =
+    'The master held up to 1,000 tasks a second on 100 agents. At 2,000 tasks a second, offer latency p99 was 250 ms, and its limit is 100 ms.';
+  assert.equal(loadAnswer(grown), answer);
+  assert.equal(loadReport(grown).chart.title, 'Offer latency by rate');
+  for (const line of resultText(grown, TERMINAL).split('\n')) assert.ok(line.length <= 80, line);
+});
+
+test('a comparison shows people names, what only one side has, and no color for single runs', () => {
+  const single = sidesOf(withP99(10, { masterTaskMs: 1 }), withP99(20, { masterTaskMs: 1, jobsPerSecond: 5 }));
+  assert.match(
+    comparisonAnswer(single),
+    /^One run cannot tell b from a\. .*task latency p99 \(20 ms instead of 10 ms\)/,
+  );
+  assert.match(comparisonText(single, TERMINAL), /^master CPU time per task +1 ms[^]*^Only b has: jobs accepted\.$/m);
+  assert.doesNotMatch(reportPage(comparisonReport(single, '')), /masterTaskMs|<td class="(good|bad)"/);
+
+  const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => withP99(factor * ms));
+  const several = sidesOf(runs(1), runs(2));
+  assert.equal(comparisonAnswer(several), 'b is worse than a in task latency p99 (20 ms instead of 10 ms).');
+  assert.match(reportPage(comparisonReport(several, '')), /<td class="bad">2\.00×, worse/);
+  assert.match(comparisonAnswer(sidesOf(usual, withParameters({ rate: 7 }))), /The workloads differ\.$/);
 });

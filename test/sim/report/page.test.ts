@@ -8,7 +8,7 @@ import type { Part, Report } from '../../../src/sim/report/report.js';
 const EVIL = `<script>alert("1")</script>'&`;
 
 function pageOf(...parts: Part[]): string {
-  return reportPage({ title: 'Run', sections: [{ title: 'One', parts }] });
+  return reportPage({ title: 'Run', answer: 'It ran.', sections: [{ title: 'One', parts }] });
 }
 
 test('all texts of a report are escaped', () => {
@@ -30,10 +30,11 @@ test('all texts of a report are escaped', () => {
     { kind: 'bars', title: EVIL, unit: EVIL, groups: [{ label: EVIL, bars: [bars] }], key: [bars] },
     { kind: 'table', title: EVIL, columns: [{ title: EVIL }, { title: EVIL, unit: EVIL }], rows: [[cell, 1], [EVIL]] },
     { kind: 'comparison', title: EVIL, runs: [EVIL, EVIL], rows: [{ name: EVIL, unit: EVIL, values: [1, 2] }] },
+    { kind: 'facts', facts: [[EVIL, EVIL]] },
     { kind: 'text', text: EVIL },
   ];
   const sections = Array.from({ length: 4 }, (_, i) => ({ id: `${EVIL}${i}`, title: EVIL, about: EVIL, parts }));
-  const report: Report = { title: EVIL, subtitle: EVIL, facts: [[EVIL, EVIL]], sections };
+  const report: Report = { title: EVIL, answer: EVIL, chart: parts[2], sections };
   const html = reportPage(report);
   assert.equal(html.split('<script>').length, 2, 'one script, its own');
   assert.doesNotMatch(html, /alert\("|'&(?!#39|amp)/);
@@ -76,21 +77,24 @@ test('the structure of a small chart', () => {
   ]);
 });
 
-test('a bar chart as a file has its namespace, style and legend; bars grow by decades', () => {
-  const bars = [1, 10, 100].map((value) => ({ label: 'native', value, color: 'blue' }));
-  const key = [{ text: 'native', color: 'blue' }];
+test('a bar chart as a file has its namespace, style and legend; four times the value is four times as long', () => {
+  const bars = [1, 2, 4].map((value) => ({ label: 'native', value, color: 0 }));
+  const key = [{ text: 'native', color: 0 }];
   const file = barChartFile({ kind: 'bars', title: 'Rounds', unit: 'ms', groups: [{ label: 'round', bars }], key });
 
-  assert.match(file, /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*<style>.*>■ native<\/text><\/svg>\n$/);
+  assert.match(file, /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*<style>.*>Rounds<.*>■ native<.*<\/svg>\n$/);
   const widths = [...file.matchAll(/<rect [^>]*width="([\d.]+)"/g)].map(([, width]) => Number(width));
-  assert.deepEqual(widths, [1.5, 235, 470]);
+  assert.deepEqual(
+    widths.map((width) => (width / widths[0]).toFixed(1)),
+    ['1.0', '2.0', '4.0'],
+  );
 });
 
-test('runs are compared with the first one, and colored by which is better', () => {
+test('runs are compared with the first one, and only clear differences have a color', () => {
   const rows = [
-    { name: 'launches', unit: 'tasks/s', better: 'more', values: [10_000, 12_500] },
-    { name: 'memory', unit: 'bytes', better: 'less', values: [1e9, 1.5e9] },
-    { name: 'alike', unit: 'ms', better: 'less', values: [100, 101] },
+    { name: 'launches', unit: 'tasks/s', shifts: [null, 'better'], values: [10_000, 12_500] },
+    { name: 'memory', unit: 'bytes', shifts: [null, 'worse'], values: [1e9, 1.5e9] },
+    { name: 'alike', unit: 'ms', shifts: [null, 'unknown'], values: [100, 170] },
     { name: 'unknown', unit: 'ms', values: [null, 3] },
   ] as const;
   const html = pageOf({ kind: 'comparison', runs: ['main', 'branch'], rows });
@@ -103,15 +107,15 @@ test('runs are compared with the first one, and colored by which is better', () 
     '<th>launches',
     '<td>10,000 tasks/s',
     '<td>12,500 tasks/s',
-    '<td class="good">1.25×',
+    '<td class="good">1.25×, better',
     '<th>memory',
     '<td>1 GB',
     '<td>1.5 GB',
-    '<td class="bad">1.50×',
+    '<td class="bad">1.50×, worse',
     '<th>alike',
     '<td>100 ms',
-    '<td>101 ms',
-    '<td>1.01×',
+    '<td>170 ms',
+    '<td>1.70×',
     '<th>unknown',
     '<td>',
     '<td>3 ms',
@@ -120,8 +124,8 @@ test('runs are compared with the first one, and colored by which is better', () 
 });
 
 test('with more than two runs the ratios follow the values', () => {
-  const rows = [{ name: 'wait', unit: 'ms', better: 'less', values: [100, 50, null] }] as const;
+  const rows = [{ name: 'wait', unit: 'ms', shifts: [null, 'better', null], values: [100, 50, null] }] as const;
   const html = pageOf({ kind: 'comparison', runs: ['a', 'b', 'c'], rows });
   assert.match(html, /<th scope="col">a \(1×\)<\/th><th scope="col">b<\/th>/);
-  assert.match(html, /<td>100 ms<\/td><td class="good">50 ms \(0\.50×\)<\/td><td><\/td>/);
+  assert.match(html, /<td>100 ms<\/td><td class="good">50 ms \(0\.50×, better\)<\/td><td><\/td>/);
 });

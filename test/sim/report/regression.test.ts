@@ -97,3 +97,16 @@ for (const [name, noises] of Object.entries(NOISES)) {
     assert.ok(timesWithCode(1, Array(noises.length).fill(0.5), 1) <= 5);
   });
 }
+
+test('one noisy run of equal code does not fail against 20 quiet ones', () => {
+  const random = createRandom(1);
+  const runs = (count: number, noise: number) => Array.from({ length: count }, () => Math.exp(noise * random.normal()));
+  const outcomes = (count: number) => Array.from({ length: 300 }, () => outcomeOf(runs(20, 0.03), runs(count, 0.3)));
+
+  assert.deepEqual(new Set(outcomes(1)), new Set(['passed', 'inconclusive']));
+  for (const count of [2, 3]) assert.ok(outcomes(count).filter((outcome) => outcome === 'failed').length <= 3);
+});
+
+test('at a noise of 30 %, 1.5 times the cost seldom passes, however often the recipe compares', () => {
+  assert.ok(timesWithCode(0, [0.3], 1.5) <= 5);
+});

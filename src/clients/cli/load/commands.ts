@@ -26,7 +26,7 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
     .action(async (scenario: string, { list, ...flags }: Flags) => {
       if (list === true) {
         const { listText } = await import('./output.js');
-        context.out(listText());
+        context.out(listText(context.terminal));
         return;
       }
       const { load: run } = await import('./load.js');

@@ -2,7 +2,8 @@
 import { errorMessage, invalid } from '../../../base/errors.js';
 import type { LoadConfiguration, TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
-import { comparisonReport } from '../../../sim/load/comparison.js';
+import { loadAnswer } from '../../../sim/load/answer.js';
+import { comparisonAnswer, comparisonReport } from '../../../sim/load/comparison-report.js';
 import { loadReport } from '../../../sim/load/load-report.js';
 import { parseObjective } from '../../../sim/load/objective.js';
 import { heldRate, lacksSamples } from '../../../sim/load/ramp.js';
@@ -14,8 +15,9 @@ import { isLimited, OUTCOME_TEXTS } from '../../../sim/load/verdict.js';
 import { reportPage } from '../../../sim/report/page.js';
 import { readSide } from '../compared-runs.js';
 import { type CommandContext, ExitCode } from '../context.js';
-import { reportGate } from '../regression-gate.js';
+import { gateAnswer, reportGate } from '../regression-gate.js';
 import { checkResultFiles, contextBeside, ONLY_FILES, writeResult } from '../result-files.js';
+import { paragraph, printAnswer, terminalOf } from '../result-text.js';
 import { watchSignals } from './interrupts.js';
 import { runOneTest, type TestEnd, type TestPlan } from './one-test.js';
 import { comparisonText, resultText, trialLine } from './output.js';
@@ -44,7 +46,7 @@ export async function runTest(given: Omit<TestPlan, 'opened'>, context: CommandC
   const { setup, config } = given;
   checkResultFiles(config, setup.trace?.files);
   const opened = await openWorkload(setup);
-  if (opened.note !== undefined) contextBeside(config, context).out(opened.note);
+  if (opened.note !== undefined) contextBeside(config, context).out(paragraph(opened.note, context.terminal));
   for (const text of opened.warnings ?? []) context.err(`mete: warning: ${text}`);
 
   const interrupts = watchSignals();
@@ -75,10 +77,15 @@ export async function findHighestRate(
 
   const interrupts = watchSignals();
   const ends: TestEnd[] = [];
-  const runAt = async (rate: number, isLong: boolean, stretch: number): Promise<LoadResult> => {
-    // A run that is not longer than its tasks has no verdict.
-    const usualMs = Math.max(warmUpMs + (isLong ? LONG_RUN_MS : stepMs), 2 * longestTaskMs(base));
-    const durationMs = stretch * (isLong ? (config.durationMs ?? usualMs) : usualMs);
+  // A run that is not longer than its tasks has no verdict.
+  const shortMs = Math.max(warmUpMs + stepMs, 2 * longestTaskMs(base));
+  const longMs = config.durationMs ?? Math.max(warmUpMs + LONG_RUN_MS, 2 * longestTaskMs(base));
+
+  const runAt = async (rate: number, isLong: boolean, stretch: number, shortRunsLeft: number): Promise<LoadResult> => {
+    const durationMs = stretch * (isLong ? longMs : shortMs);
+    const later = isLong
+      ? { runsLeft: 0, laterMs: 0 }
+      : { runsLeft: shortRunsLeft + 1, laterMs: shortRunsLeft * shortMs + longMs };
     const setup = { ...base, parameters: { ...base.parameters, rate, durationMs } };
     const plan = {
       setup,
@@ -88,6 +95,7 @@ export async function findHighestRate(
       masterSource,
       trial: ends.length,
       limit,
+      outlook: { run: ends.length + 1, ...later },
     };
     await runOneTest(plan, context, interrupts, (end) => ends.push(end));
     return ends.at(-1)!.result;
@@ -97,7 +105,7 @@ export async function findHighestRate(
     latest = { ...last, search };
     // A search takes minutes, so its files are up to date after each run.
     save(latest, config, ONLY_FILES);
-    context.err(trialLine(trial));
+    context.err(paragraph(trialLine(trial), terminalOf(process.stderr), '  '));
   };
 
   const endAfter = (error: unknown): TestEnd => {
@@ -122,7 +130,7 @@ export async function findHighestRate(
 export function compareLoads(
   paths: readonly string[],
   { html, threshold }: { readonly html?: string; readonly threshold?: number },
-  { out }: Pick<CommandContext, 'out'>,
+  context: Pick<CommandContext, 'out' | 'err' | 'terminal'>,
 ): number {
   if (threshold !== undefined && paths.length < 2)
     throw invalid('results', paths[0], '--threshold needs two', 'give the baseline first, then the new result');
@@ -131,9 +139,14 @@ export function compareLoads(
   const files = sides.flatMap(({ runs }) => runs.map(({ file }) => file));
   checkOutputs({ '--html': html }, files);
 
-  out(comparisonText(sides));
-  if (html !== undefined) writeOutput('--html', html, [reportPage(comparisonReport(sides))]);
-  return threshold === undefined ? ExitCode.OK : reportGate(compareWithFirst(sides), threshold, out);
+  const { out, terminal } = context;
+  const comparison = compareWithFirst(sides);
+  const answer = threshold === undefined ? comparisonAnswer(sides) : gateAnswer(comparison, threshold);
+  printAnswer(answer, context);
+  out(comparisonText(sides, terminal));
+
+  if (html !== undefined) writeOutput('--html', html, [reportPage(comparisonReport(sides, answer))]);
+  return threshold === undefined ? ExitCode.OK : reportGate(comparison, threshold, out, terminal);
 }
 
 function save(result: LoadResult, { json, html }: TestConfiguration, output: Pick<CommandContext, 'write'>): void {
@@ -143,13 +156,17 @@ function save(result: LoadResult, { json, html }: TestConfiguration, output: Pic
 
 /** Writes and prints a result, and returns the exit code. Throws the error that has ended the test early. */
 function report({ result, failure }: TestEnd, config: TestConfiguration, context: CommandContext): number {
-  const { out, err } = contextBeside(config, context);
+  const beside = contextBeside(config, context);
+  const { terminal } = beside;
+  const out = (text: string): void => beside.out(paragraph(text, terminal, '  '));
+  const err = (text: string): void => beside.err(paragraph(text, terminalOf(process.stderr), '  '));
 
   // The files come first, because the terminal may be gone.
   try {
     save(result, config, context);
   } finally {
-    out(resultText(result));
+    printAnswer(loadAnswer(result), beside);
+    beside.out(resultText(result, terminal));
   }
   if (failure !== null) throw failure.error;
 

@@ -15,14 +15,14 @@ import type { Objective } from '../../../sim/load/objective.js';
 import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
 import { type LoadResult, type Measured, resultOf } from '../../../sim/load/result.js';
 import { runLoad } from '../../../sim/load/run-load.js';
-import { checkTasksFit, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
+import { checkTasksFit, hasSteadyRate, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
 import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/load/system-limits.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { IDLE_SORTER_WARNINGS, idleSortersAmong } from '../../../sim/workloads/idle-sorters.js';
 import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { download } from './download.js';
-import { rowLine, rowTable } from './output.js';
+import { outlookText, rowLine, rowTable, type SearchOutlook } from './output.js';
 import type { OpenWorkload } from './setup.js';
 import { certificatesIn, GENERATOR_FLAGS, withoutSettings } from './surroundings.js';
 import { ignoredFlags, type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
@@ -53,6 +53,7 @@ export interface TestPlan {
   readonly trial?: number;
   /** Of a search: the condition that fails the run. */
   readonly limit?: Objective;
+  readonly outlook?: SearchOutlook;
 }
 
 export interface TestEnd {
@@ -103,6 +104,7 @@ export async function runOneTest<T>(
     let failure: TestEnd['failure'] = null;
     const test = { ...plan, sizes, master, processes, live, ...access };
     const measured = await measure(test, interrupts, (error) => (failure = { error }));
+    live.clear();
     live.close();
     if ((plan.trial ?? 0) === 0) for (const text of sorterWarnings(plan, measured, parts)) warn(`warning: ${text}`);
 
@@ -224,6 +226,9 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
   const reading = new AbortController();
   setMaxListeners(Infinity, reading.signal);
 
+  const mayEndEarly = objective !== null || !hasSteadyRate(setup);
+  const schedule = { endMs: setup.parameters.durationMs, mayEndEarly, search: test.outlook };
+
   interrupts.begin();
   const measured = await runLoad({
     setup,
@@ -247,7 +252,8 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     readAll: figures.readAll,
     onRow(row) {
       void sorters?.update();
-      live.show(live.redraws ? rowTable(row) : [rowLine(row)]);
+      const outlook = outlookText(row, schedule);
+      live.show(live.redraws ? rowTable(row, outlook) : [rowLine(row, outlook)]);
     },
     isStopped() {
       master.check();

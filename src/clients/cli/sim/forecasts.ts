@@ -8,7 +8,8 @@ import { type CommandContext, ExitCode } from '../context.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { checkResultFiles, writeResult } from '../result-files.js';
-import { formatTable } from '../table.js';
+import { printAnswer, resultTable } from '../result-text.js';
+import { startRuns } from '../time-left.js';
 import type { SimulationFlags } from './flags.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 
@@ -35,23 +36,34 @@ export function measureForecasts(
   checkResultFiles(flags);
   const { factory } = engineOfFlags({ ...flags }, context);
   const live = createSyncLiveDisplay();
-  const results = Object.entries(SOURCES).map(([needs, statesDemand]) => {
+  const progressOf = startRuns(Object.keys(SOURCES).length);
+  const results = Object.entries(SOURCES).map(([needs, statesDemand], at) => {
     const onProgress = (elapsedMs: number, forecasts: number): void => {
-      live.show([`${needs}: ${valueText(elapsedMs, 'ms')} of virtual time, ${forecasts} forecasts`]);
+      live.show([
+        `${progressOf(at, elapsedMs / (flags.until ?? Infinity))}; ${needs}: ${valueText(elapsedMs, 'ms')} of virtual time, ${forecasts} forecasts`,
+      ]);
     };
     const options = { engine: factory, seed: flags.seed, everyMs, untilMs: flags.until, statesDemand, onProgress };
     return { needs, forecasts: checkForecasts(workload, options) };
   });
+  live.clear();
   live.close();
-  context.out(
-    formatTable(
-      TITLES,
-      results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)]),
-    ),
-  );
+
+  const rows = results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)]);
+  printAnswer(forecastsAnswer(rows), context);
+  context.out(resultTable(TITLES, rows, context.terminal));
   if (flags.json !== undefined)
     writeResult('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`], context);
   return ExitCode.OK;
+}
+
+function forecastsAnswer(rows: readonly (readonly string[])[]): string {
+  const shares = rows.flatMap((row) => {
+    const share = row[TITLES.indexOf('in interval')];
+    return share === '–' ? [] : `${share} of the time if needs are known from the ${row[0]}`;
+  });
+  if (shares.length === 0) return 'No forecast named an interval that could be checked.';
+  return `The real wait was in the forecast interval ${shares.join(', and ')}.`;
 }
 
 /** The counts, the shares of the real waits, and medians of the interval's ends and of the waits. */

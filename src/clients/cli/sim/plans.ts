@@ -16,7 +16,9 @@ import { type CommandContext, ExitCode } from '../context.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { checkResultFiles, writeResult } from '../result-files.js';
-import { formatTable } from '../table.js';
+import { printAnswer, resultTable } from '../result-text.js';
+import { startRuns } from '../time-left.js';
+import { isClear } from './answer.js';
 import type { SimulationFlags } from './flags.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { TaskRows } from './task-rows.js';
@@ -90,6 +92,21 @@ function samplesOf({ samples, sampleSize }: PlanFlags): number[] | null {
   });
 }
 
+function plansAnswer(results: readonly ReturnType<typeof combined>[]): string {
+  const byWait = results.toSorted((a, b) => a.meanWaitMs - b.meanWaitMs);
+  const best = byWait[0]!;
+  const worst = byWait.at(-1)!;
+  const [mean, longest] = [best.meanWaitMs, best.longestWaitMs].map((ms) => valueText(ms, 'ms'));
+
+  const waits = `a job waits ${mean} on average, and at most ${longest}`;
+  if (best === worst) return `In the order ${best.order}, ${waits}.`;
+  if (!isClear(best.meanWaitMs, worst.meanWaitMs))
+    return `The order hardly changes the mean wait. With ${best.order}, ${waits}.`;
+
+  const others = [worst.meanWaitMs, worst.longestWaitMs].map((ms) => valueText(ms, 'ms')).join(' and ');
+  return `The order ${best.order} has the shortest mean wait: ${waits}. With ${worst.order}, these are ${others}.`;
+}
+
 /** Simulates the workload in each order, and prints a table. */
 export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
   const { seed, overstate = 1, sampleSize = SAMPLE_SIZE } = flags;
@@ -106,12 +123,13 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   if (empty >= 0) throw invalid('--samples', samples?.[empty], 'the trace has no job there', 'give smaller numbers');
   const tasks = new TaskRows(workload, flags.csv);
   const live = createSyncLiveDisplay();
-  const results = orders.map((order) => {
+  const progressOf = startRuns(orders.length * parts.length);
+  const results = orders.map((order, at) => {
     return combined(
       parts.map((part, i) => {
         const onProgress = (elapsedMs: number): void => {
           live.show([
-            `${order}: simulation ${i + 1} of ${parts.length}, ${valueText(elapsedMs, 'ms')} of virtual time`,
+            `${progressOf(at * parts.length + i, 0)}; ${order}: ${valueText(elapsedMs, 'ms')} of virtual time`,
           ]);
         };
         const onTasks = tasks.of(samples === null ? order : `${order}/${samples[i]}`);
@@ -121,13 +139,16 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
       }),
     );
   });
+  live.clear();
   live.close();
+
+  printAnswer(plansAnswer(results), context);
   const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs, utilisation }) => {
     const waits = [valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
     return [order, String(count), meanSlowdown.toFixed(1), ...waits, `${(100 * utilisation).toFixed(1)} %`];
   });
   const head = ['order', 'jobs', 'mean slowdown', 'mean wait', 'longest wait', 'cpu utilisation'];
-  context.out(`\n${formatTable(head, rows)}`);
+  context.out(`${context.terminal.isTerminal ? '' : '\n'}${resultTable(head, rows, context.terminal)}`);
   const { neverStarted } = results[0]!;
   if (neverStarted > 0) context.out(`\nJobs that need more than the cluster has, and never start: ${neverStarted}`);
   if (flags.json !== undefined)

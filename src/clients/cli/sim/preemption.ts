@@ -3,7 +3,8 @@ import { workText } from '../../../master/core/preemption/text.js';
 import type { LostWork } from '../../../sim/workloads/lost-work.js';
 import type { Preempted } from '../../../sim/workloads/preemption-preview.js';
 import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
-import { formatTable, printableCell } from '../table.js';
+import { resultTable } from '../result-text.js';
+import { printableCell, type TerminalSize } from '../table.js';
 import { spanText } from './metrics.js';
 
 /** The highest ones and the lowest. */
@@ -16,7 +17,10 @@ function lostText({ tasks, cpuSeconds, gpuSeconds }: LostWork): string {
 }
 
 /** A run with preemption beside the same run without. */
-export function comparePreemption(runs: readonly [on: SimulationResult, off: SimulationResult]): string {
+export function comparePreemption(
+  runs: readonly [on: SimulationResult, off: SimulationResult],
+  terminal: TerminalSize,
+): string {
   const row = (name: string, cell: (lost: LostWork, run: SimulationResult) => string): string[] => {
     return [name, ...runs.map((run) => cell(run.lostWork!, run))];
   };
@@ -28,7 +32,7 @@ export function comparePreemption(runs: readonly [on: SimulationResult, off: Sim
       return own === undefined ? '–' : `${spanText(own.p50)}, ${spanText(own.p99)}`;
     });
   });
-  return formatTable(
+  return resultTable(
     [runs[0].label, '--preemption', '--no-preemption'],
     [
       row('tasks preempted', ({ tasks }) => String(tasks)),
@@ -37,6 +41,7 @@ export function comparePreemption(runs: readonly [on: SimulationResult, off: Sim
       row('fairness', (_, { fairness }) => fairness?.toFixed(3) ?? '–'),
       row('makespan', (_, { makespanMs }) => spanText(makespanMs)),
     ],
+    terminal,
   );
 }
 

@@ -1,8 +1,10 @@
 /** The HTML report of simulations: a comparison of policies, then charts over time for each. */
-import type { Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
+import type { BarChart, Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
+import type { Shift } from '../../../sim/report/shift.js';
 import type { GroupResult, Moment } from '../../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
+import { contrastChart, isClear } from './answer.js';
 import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
 
 /** Maximum lines in a chart of roles; those with the largest shares are drawn. */
@@ -10,6 +12,7 @@ const ROLES_DRAWN = 8;
 const ROWS = 200;
 
 export interface ReportFacts {
+  readonly answer: string;
   readonly engine: string;
   readonly seed: number;
   /** Notes printed below the tables. */
@@ -17,18 +20,22 @@ export interface ReportFacts {
 }
 
 export function reportOf(workload: Workload, results: readonly SimulationResult[], facts: ReportFacts): Report {
-  const { engine, seed, notes } = facts;
+  const { answer, engine, seed, notes } = facts;
+  const known = [
+    ['agents', agentsText(workload)],
+    ['frameworks', String(workload.frameworks.length)],
+    ['tasks', String(results[0]!.submitted)],
+    ['seed', String(seed)],
+    ['engine', engine],
+  ] as const;
+  const about = workload.about ?? 'Simulated in virtual time by mete sim.';
+  const setup: Section = { title: 'Workload', about, parts: [{ kind: 'facts', facts: known }] };
+
   return {
-    title: `Workload ${workload.name}`,
-    subtitle: workload.about ?? 'Simulated in virtual time by mete sim.',
-    facts: [
-      ['agents', agentsText(workload)],
-      ['frameworks', String(workload.frameworks.length)],
-      ['tasks', String(results[0]!.submitted)],
-      ['seed', String(seed)],
-      ['engine', engine],
-    ],
-    sections: [overviewOf(results, notes), ...results.map(sectionOf)],
+    title: `Simulation: ${workload.name}`,
+    answer,
+    chart: results.length > 1 ? contrastChart(results) : waitsChart(results[0]!),
+    sections: [overviewOf(results, notes), ...results.map(sectionOf), setup],
   };
 }
 
@@ -40,6 +47,32 @@ function agentsText({ agents }: Workload): string {
 }
 
 const unitOf = ({ unit }: Metric): string => (unit === 'ms' || unit === 'share' ? unit : '');
+
+function shiftFrom(first: number | null, value: number | null, better: Metric['better']): Shift | null {
+  if (first === null || value === null || !isClear(first, value)) return null;
+  return value > first === (better === 'more') ? 'better' : 'worse';
+}
+
+/** The waits of all tasks, and of the roles that wait longest. */
+function waitsChart({ waitingMs, roles }: SimulationResult): BarChart {
+  const longest = roles.filter((role) => role.waitingMs.count > 0).sort((a, b) => b.waitingMs.p99 - a.waitingMs.p99);
+  const shown = [{ name: 'all tasks', waitingMs }, ...(roles.length > 1 ? longest.slice(0, ROLES_DRAWN) : [])];
+  const key = [
+    { text: 'median', color: 0, rank: 'p50' },
+    { text: 'p99', color: 1, rank: 'p99' },
+  ] as const;
+
+  const groups = shown.map(({ name, waitingMs: waits }) => {
+    return { label: name, bars: key.map(({ text, color, rank }) => ({ label: text, value: waits[rank], color })) };
+  });
+  return {
+    kind: 'bars',
+    title: roles.length > 1 ? 'Wait of a task, by role' : 'Wait of a task',
+    unit: 'ms',
+    groups,
+    key,
+  };
+}
 
 /** The table of the terminal output, and a comparison of all policies with the first. */
 function overviewOf(results: readonly SimulationResult[], notes: readonly string[]): Section {
@@ -55,7 +88,8 @@ function overviewOf(results: readonly SimulationResult[], notes: readonly string
   const allNotes = notes.map((text): Part => ({ kind: 'text', text }));
   const rows = metrics.map((metric) => {
     const { title, name = title, better, valueOf } = metric;
-    return { name, unit: unitOf(metric), better, values: results.map(valueOf) };
+    const values = results.map(valueOf);
+    return { name, unit: unitOf(metric), values, shifts: values.map((value) => shiftFrom(values[0]!, value, better)) };
   });
   const runs = results.map(({ label }) => label);
   const compared: Part[] = results.length > 1 ? [{ kind: 'comparison', title: 'Ratio to the first', runs, rows }] : [];

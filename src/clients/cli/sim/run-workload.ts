@@ -48,7 +48,9 @@ import { TaskRows } from './task-rows.js';
 import { printResults } from './output.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { checkResultFiles, writeResult } from '../result-files.js';
-import { formatTable } from '../table.js';
+import { paragraph, printAnswer, resultTable } from '../result-text.js';
+import { startRuns } from '../time-left.js';
+import { preemptionAnswer, simulationAnswer } from './answer.js';
 
 export interface SyntheticFlags extends SimulationFlags, JobTraits {
   readonly tasks: number;
@@ -68,7 +70,7 @@ const TRACE_AGENTS = '100*cpus:64;mem:262144';
 export function simulatePreset(name: string | undefined, flags: SimulationFlags, context: CommandContext): number {
   if (name === undefined) {
     const rows = Object.entries(PRESETS).map(([own, workload]) => [own, workload().about ?? '']);
-    context.out(formatTable(['workload', 'description'], rows));
+    context.out(resultTable(['workload', 'description'], rows, context.terminal));
     return ExitCode.OK;
   }
   const found = Object.entries(PRESETS).find(([own]) => own === name);
@@ -106,7 +108,7 @@ export async function simulateTrace(files: string[], flags: TraceFlags, context:
     ...defined({ format, limit }),
   });
   try {
-    context.out(trace.summary);
+    context.out(paragraph(trace.summary, context.terminal));
     for (const text of trace.warnings) context.err(`mete: warning: ${text}`);
     return simulate(withShares(trace.workload, flags), flags, context);
   } finally {
@@ -175,6 +177,16 @@ function simulate(workload: Workload, flags: SimulationFlags & PlanFlags, contex
   });
 }
 
+/** Returns the share of a run that is done: of its time if it has an end, or else of its tasks. */
+function progressMeter(workload: Workload, untilMs = Infinity): (elapsedMs: number, ended: number) => number {
+  const endMs = Math.min(untilMs, workload.endMs ?? Infinity);
+
+  // A workload with an end may submit tasks for ever.
+  let tasks = 0;
+  if (endMs === Infinity) for (const { count } of workload.batches()) tasks += count;
+  return (elapsedMs, ended) => (tasks === 0 ? elapsedMs / endMs : ended / tasks);
+}
+
 interface RunOptions extends Omit<SimulateOptions, 'engine' | 'policy'> {
   /** Notes about all results. */
   readonly notes?: readonly string[];
@@ -205,24 +217,32 @@ function simulatePolicies(
   const preemption = preemptionOfFlags(flags);
   // Only frameworks that state their demand can preempt.
   const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
+  const progressOf = startRuns(runs.length * (preemption === undefined ? 1 : 2));
+  const doneShare = progressMeter(played, options.untilMs);
   const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
-    runs.map(({ policy, label, allocator }) => {
+    runs.map(({ policy, label, allocator }, at) => {
+      const index = more.preemption === null ? runs.length + at : at;
       const onTasks = tasks.of(more.preemption === null ? `${label}/no-preemption` : label);
       const common = { ...options, ...more, engine: engine.factory, policy, label, allocator, onTasks };
       const onProgress = (elapsedMs: number, ended: number): void => {
-        live.show([`${label}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
+        const done = `${label}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`;
+        live.show([`${progressOf(index, doneShare(elapsedMs, ended))}; ${done}`]);
       };
       return simulateWorkload(played, { ...common, onProgress });
     });
   const results = run(preemption === undefined ? {} : { preemption });
   const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
+  live.clear();
   live.close();
 
   const idle = SORTER_OPTIONS.filter((option) => results.every(({ idleSorters }) => idleSorters.includes(option)));
   const warnings = idle.map((option) => IDLE_SORTER_WARNINGS[option]);
   const allNotes = [...notes, ...notesOn(results)];
-  context.out(printResults(workload, results, allNotes));
-  noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other])}`));
+  const ofPreemption = noPreemption === undefined ? '' : `${preemptionAnswer(results[0]!, noPreemption[0]!)} `;
+  const answer = ofPreemption + simulationAnswer(results);
+  printAnswer(answer, context);
+  context.out(printResults(workload, results, allNotes, context.terminal));
+  noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other], context.terminal)}`));
   for (const text of warnings) context.err(`mete: warning: ${text}`);
 
   tasks.write(context);
@@ -235,7 +255,7 @@ function simulatePolicies(
     );
   }
   if (flags.html !== undefined) {
-    const facts = { engine: name, seed: options.seed, notes: [...warnings, ...allNotes] };
+    const facts = { answer, engine: name, seed: options.seed, notes: [...warnings, ...allNotes] };
     writeResult('--html', flags.html, [reportPage(reportOf(workload, results, facts))], context);
   }
   return ExitCode.OK;

@@ -1,11 +1,14 @@
 /** `mete sim faults` and `mete sim scenario`. */
 import { writeFileSync } from 'node:fs';
+import { counted } from '../../../base/counted.js';
 import type { Fields } from '../../../base/fields.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import type { Play } from '../../../sim/faults/play.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { type CommandContext, ExitCode } from '../context.js';
+import { paragraph, printAnswer } from '../result-text.js';
+import { timeLeftText } from '../time-left.js';
 
 export type SeedFlags = Fields & { readonly seed: number; readonly runs?: number; readonly for?: number };
 
@@ -23,6 +26,7 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
   const { factory, name } = engineOfFlags(flags, context);
   const startMs = performance.now();
   const forMs = flags.for ?? Infinity;
+  const runs = flags.runs ?? (flags.for === undefined ? DEFAULT_RUNS : Infinity);
   let preempted = 0;
   let done = 0;
   const live = createSyncLiveDisplay();
@@ -30,10 +34,12 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
     playOf: await playMakerOf(flags),
     progress: (_, run) => {
       preempted += run.preempted;
-      live.show([`runs done: ${++done}`]);
+      const elapsedMs = performance.now() - startMs;
+      const left = timeLeftText(elapsedMs, Math.max(++done / runs, elapsedMs / forMs));
+      live.show([`runs done: ${done}${runs === Infinity ? '' : ` of ${runs}`}${left}`]);
     },
     firstSeed: flags.seed,
-    runs: flags.runs ?? (flags.for === undefined ? DEFAULT_RUNS : Infinity),
+    runs,
     engine: factory,
     goesOn: () => performance.now() - startMs < forMs,
   });
@@ -42,9 +48,11 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
 
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   const ends = Object.entries(result.ends).map(([state, count]) => `${count} ${state}`);
+  const found = result.breach === null ? 'No invariant was violated' : 'An invariant was violated';
+  printAnswer(`${found} in ${counted(result.runs, 'run')} with random faults.`, context);
   context.out(`${result.runs} runs from seed ${flags.seed} with the ${name} engine in ${seconds} s:`);
   context.out(`${result.events} events in ${(result.virtualMs / 3_600_000).toFixed(1)} hours of virtual time`);
-  context.out(`${result.tasks} tasks: ${ends.join(', ')}`);
+  context.out(paragraph(`${result.tasks} tasks: ${ends.join(', ')}`, context.terminal, '  '));
   if (flags['preemption'] === true) context.out(`${preempted} tasks were preempted`);
   if (result.breach === null) {
     context.out('no invariant was violated');

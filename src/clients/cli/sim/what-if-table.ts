@@ -1,6 +1,8 @@
 /** What frameworks hold and are offered in a simulated cluster, with and without changes. */
+import { counted } from '../../../base/counted.js';
 import { valueText } from '../../../charts/units.js';
 import type { Forecast } from '../../../sim/workloads/what-if.js';
+import { resultTable } from '../result-text.js';
 import { fitsTerminal, formatTable, printableCell, type TerminalSize } from '../table.js';
 
 const UNITS = ['cpus', 'MB', 'gpus'];
@@ -11,6 +13,28 @@ function amountsText(amounts: Float64Array | undefined): string {
     return amount === 0 ? [] : [`${Number(amount.toFixed(1))} ${UNITS[i]!}`];
   });
   return parts.length === 0 ? '–' : parts.join(', ');
+}
+
+/** The framework whose resources differ most: with the changes against without them, or else from now. */
+export function whatIfAnswer(before: readonly Forecast[], after: readonly Forecast[] | null, afterMs: number): string {
+  const time = `In ${valueText(afterMs, 'ms')}`;
+  const frameworks = (after ?? before).map(({ name, now, later }, at) => {
+    const other = after === null ? now : before[at]?.later;
+    const gap = [...later].map((amount, kind) => Math.abs(amount - (other?.[kind] ?? 0)));
+    return { name, gap, own: amountsText(later), other: amountsText(other) };
+  });
+
+  const differing = frameworks.filter(({ own, other }) => own !== other);
+  const [most] = differing.sort((a, b) => b.gap[0]! - a.gap[0]! || b.gap[1]! - a.gap[1]!);
+  if (most === undefined)
+    return `${time}, no framework holds other resources than ${after === null ? 'now' : 'without the changes'}.`;
+
+  const [own, other] = [most.own, most.other].map((text) => (text === '–' ? 'nothing' : text));
+  const more =
+    differing.length === 1
+      ? ''
+      : ` ${counted(differing.length - 1, 'other framework differs', 'other frameworks differ')} less.`;
+  return `${time}, ${most.name} holds ${own}; ${after === null ? 'now it holds' : 'without the changes it would hold'} ${other}.${more}`;
 }
 
 /** One line for each framework; several if the terminal is too narrow for that. `after`: null if nothing is changed. */
@@ -38,7 +62,7 @@ export function whatIfTable(
   );
   if (fitsTerminal(wide, terminal)) return wide;
   const head = after === null ? ['framework', 'resources'] : ['framework', 'unchanged', 'changed'];
-  return formatTable(
+  return resultTable(
     head,
     frameworks.flatMap(({ name, role, now, runs }) => [
       [`${name} (${role})`],
@@ -46,5 +70,6 @@ export function whatIfTable(
       ['  offered', ...runs.map(({ offered }) => offered)],
       [`  ${time}`, ...runs.map(({ later }) => later)],
     ]),
+    terminal,
   );
 }

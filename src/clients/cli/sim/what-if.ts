@@ -34,6 +34,7 @@ import { createSyncLiveDisplay } from '../live-display.js';
 import type { MasterClient } from '../master-client.js';
 import { operatorCall } from '../operator-call.js';
 import { checkResultFiles, divertConsole, ONLY_FILES, STANDARD_OUTPUT, writeResult } from '../result-files.js';
+import { printAnswer } from '../result-text.js';
 import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { type TerminalSize, wrapWords } from '../table.js';
@@ -46,7 +47,7 @@ import {
 import { preemptionOfFlags } from './preemption-flags.js';
 import { describePreempted } from './preemption.js';
 import { whatIfSorters, type WhatIfSorters } from './what-if-sorters.js';
-import { whatIfTable } from './what-if-table.js';
+import { whatIfAnswer, whatIfTable } from './what-if-table.js';
 
 export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
   readonly from?: string;
@@ -162,6 +163,7 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
     quotas: replaceGuarantees(quotas, wanted.quotas),
   };
   const after = isChanged ? outlook('changed', changed) : null;
+  live.clear();
   live.close();
   const imported = withoutSorters(own, sorters.substituted);
   const taken = { settings: imported.settings, ...awayOf(snapshot) };
@@ -186,6 +188,8 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
     changed: after,
     preempted: preemption && preempted,
   };
+  if (file !== STANDARD_OUTPUT && (after ?? before).length > 0)
+    printAnswer(whatIfAnswer(before, after, flags.after), context);
   context.out(file === STANDARD_OUTPUT ? json(result) : printed.join('\n\n'));
   if (file !== undefined) writeResult('--json', file, [json(result), '\n'], ONLY_FILES);
   return ExitCode.OK;

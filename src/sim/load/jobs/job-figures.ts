@@ -1,23 +1,24 @@
 /** The figures that scenarios of jobs measure themselves, and their progress. */
 import { valueText } from '../../../charts/units.js';
 
+/** `subject`: how the answer of a test names the figure, before "takes 3 ms"; null: it leaves it out. */
 export const JOB_FIGURES = {
-  retriedRequests: { about: 'retried requests', unit: '' },
-  gangsStarted: { about: 'gangs started', unit: '' },
-  servicesUpMs: { about: 'all services run after', unit: 'ms' },
-  servicesUpdateMs: { about: 'rolling update of all', unit: 'ms' },
-  jobsAnswerMs: { about: 'jobs are readable after', unit: 'ms' },
-  joinCpuMs: { about: 'CPU time per new agent', unit: 'ms' },
-  queueCpuMs: { about: 'squeue: CPU time', unit: 'ms' },
-  queueMs: { about: 'squeue: under load', unit: 'ms' },
-  queueOneCpuMs: { about: 'squeue -j: CPU time', unit: 'ms' },
-  queueOneMs: { about: 'squeue -j: under load', unit: 'ms' },
-  listCpuMs: { about: 'mete jobs: CPU time', unit: 'ms' },
-  listMs: { about: 'mete jobs: under load', unit: 'ms' },
-  whyCpuMs: { about: 'mete why: CPU time', unit: 'ms' },
-  whyMs: { about: 'mete why: under load', unit: 'ms' },
-  overviewCpuMs: { about: 'overview: CPU time', unit: 'ms' },
-  overviewMs: { about: 'overview: under load', unit: 'ms' },
+  retriedRequests: { about: 'retried requests', unit: '', subject: null },
+  gangsStarted: { about: 'gangs started', unit: '', subject: null },
+  servicesUpMs: { about: 'all services run after', unit: 'ms', subject: 'starting all services' },
+  servicesUpdateMs: { about: 'rolling update of all', unit: 'ms', subject: 'a rolling update of all' },
+  jobsAnswerMs: { about: 'jobs are readable after', unit: 'ms', subject: null },
+  joinCpuMs: { about: 'CPU time per new agent', unit: 'ms', subject: "the master's work for a new agent" },
+  queueCpuMs: { about: 'squeue: CPU time', unit: 'ms', subject: null },
+  queueMs: { about: 'squeue: under load', unit: 'ms', subject: 'squeue under load' },
+  queueOneCpuMs: { about: 'squeue -j: CPU time', unit: 'ms', subject: null },
+  queueOneMs: { about: 'squeue -j: under load', unit: 'ms', subject: null },
+  listCpuMs: { about: 'mete jobs: CPU time', unit: 'ms', subject: null },
+  listMs: { about: 'mete jobs: under load', unit: 'ms', subject: 'mete jobs' },
+  whyCpuMs: { about: 'mete why: CPU time', unit: 'ms', subject: null },
+  whyMs: { about: 'mete why: under load', unit: 'ms', subject: 'mete why' },
+  overviewCpuMs: { about: 'overview: CPU time', unit: 'ms', subject: null },
+  overviewMs: { about: 'overview: under load', unit: 'ms', subject: null },
 } as const;
 
 export type JobFigure = keyof typeof JOB_FIGURES;

@@ -1,0 +1,159 @@
+/** What a comparison of load tests has found: its answer, the shift of each figure, and its page. */
+import { timesText, valueText } from '../../charts/units.js';
+import type { Side } from '../report/regression.js';
+import type { BarChart, Bar, LineChart, Part, Report } from '../report/report.js';
+import { medianOf, type Shift, SHIFT_TEXTS, shiftAnswer, type ShiftedFigure, shiftOf } from '../report/shift.js';
+import { faultOf } from './answer.js';
+import { comparedRows, differences, faults, titleOf } from './comparison.js';
+import { FIGURE_NAMES, type FigureRow } from './figures.js';
+import { pointsOf } from './load-report.js';
+import { isMainFigure, isUneven, otherWork } from './regressions.js';
+import type { LoadResult } from './result.js';
+import { isLimited, OUTCOME_TEXTS } from './verdict.js';
+
+type Tests = Side<LoadResult>;
+
+export interface MedianRow extends FigureRow {
+  /** The answer and the gate are about these. */
+  readonly isMain: boolean;
+  /** Of each side against the first; null if there is nothing to judge. */
+  readonly shifts: readonly (Shift | null)[];
+}
+
+/** As `comparedRows`, with the median of each side's runs. */
+export function medianRows(sides: readonly Tests[]): MedianRow[] {
+  const all = sides.flatMap(({ runs }) => runs);
+  const rows = comparedRows(all.map(({ result }) => result));
+  const mainRows = rows.filter((row) => isMainFigure(row, all[0]!.result));
+
+  return rows.map((row) => {
+    const isMain = mainRows.includes(row);
+    const samples = sides.map(({ runs }) => runs.flatMap((run) => row.values[all.indexOf(run)] ?? []));
+    const shifts = samples.map((after, at) => {
+      const { better } = row;
+      const before = samples[0]!;
+      const fewest = Math.min(before.length, after.length);
+      if (at === 0 || better === undefined || fewest === 0) return null;
+
+      // The other figures are extremes or small counts, which may differ by any factor between equal runs.
+      if (!isMain && fewest === 1) return 'unknown';
+      return shiftOf({ better, before, after }, (isMain ? mainRows : rows).length, isUneven(sides[0]!, sides[at]!));
+    });
+    return { ...row, isMain, shifts, values: samples.map((own) => (own.length === 0 ? null : medianOf(own))) };
+  });
+}
+
+/** A sentence for each side with figures that the others lack. */
+export function oneSidedFigures(sides: readonly Tests[], rows: readonly MedianRow[]): string[] {
+  return sides.flatMap(({ name }, side) => {
+    const own = rows.filter(
+      ({ values }) => sides.length > 1 && values.every((value, at) => (value !== null) === (at === side)),
+    );
+    return own.length === 0 ? [] : `Only ${name} has: ${own.map(({ title }) => title).join(', ')}.`;
+  });
+}
+
+function mainFigures(rows: readonly MedianRow[], side: number): ShiftedFigure[] {
+  return rows.flatMap(({ isMain, title, unit, values, shifts }) => {
+    const shift = shifts[side] ?? null;
+    if (!isMain || shift === null) return [];
+    return {
+      title,
+      shift,
+      before: values[0]!,
+      after: values[side]!,
+      format: (value: number) => valueText(value, unit),
+    };
+  });
+}
+
+/** What the figures alone would hide. */
+function reservations(sides: readonly Tests[]): string[] {
+  const ofSides = sides.flatMap(({ name, runs }) => {
+    const results = runs.map(({ result }) => result);
+    if (results.some((result) => faultOf(result) !== null)) return `A test of ${name} has failed or was interrupted.`;
+
+    const limits = results.flatMap(({ verdict }) =>
+      verdict !== undefined && isLimited(verdict) ? verdict.outcome : [],
+    );
+    return 2 * limits.length > runs.length ? `${name} was ${OUTCOME_TEXTS[limits[0]!]}.` : [];
+  });
+  return otherWork(sides).length > 0 ? ['The workloads differ.', ...ofSides] : ofSides;
+}
+
+export function comparisonAnswer(sides: readonly Tests[]): string {
+  const [baseline, ...others] = sides;
+  if (others.length === 0) return `There is nothing to compare ${baseline!.name} with; give a second result.`;
+
+  const rows = medianRows(sides);
+  const answers = others.map(({ name }, at) => shiftAnswer(mainFigures(rows, at + 1), baseline!.name, name));
+  return [...answers, ...reservations(sides)].join(' ');
+}
+
+const SHIFT_COLORS: Readonly<Record<Shift, Bar['color']>> = {
+  better: 'good',
+  worse: 'bad',
+  noise: 'muted',
+  unknown: 'muted',
+};
+
+function ratiosChart(sides: readonly Tests[], rows: readonly MedianRow[]): BarChart | undefined {
+  const groups = rows.flatMap((row) => {
+    const bars = sides.flatMap(({ name }, at) =>
+      mainFigures([row], at)
+        .filter(({ before }) => before > 0)
+        .map(({ shift, before, after, format }): Bar => {
+          const text = `${sides.length > 2 ? `${name}: ` : ''}${format(after)}, ${timesText(after / before)}, ${SHIFT_TEXTS[shift]}`;
+          return { label: name, value: after / before, text, color: SHIFT_COLORS[shift] };
+        }),
+    );
+    return bars.length === 0 ? [] : { label: row.title, bars };
+  });
+  if (groups.length === 0) return undefined;
+
+  const title = `${sides.length === 2 ? sides[1]!.name : 'The other results'}, relative to ${sides[0]!.name} (dashed line)`;
+  return { kind: 'bars', title, unit: '×', groups, key: [], reference: 1 };
+}
+
+export function comparisonReport(sides: readonly Tests[], answer: string): Report {
+  const names = sides.map(titleOf);
+  const runs = sides.flatMap((side, color) => side.runs.map((run) => ({ ...run, color })));
+  const chart = (name: string, title: string): LineChart => {
+    const series = runs.map(({ file, result, color }) => ({ name: file, color, points: pointsOf(result, [name]) }));
+    return { kind: 'lines', title, unit: FIGURE_NAMES.get(name)!.unit, series };
+  };
+  const charts = [
+    chart('endsPerSecond', 'Tasks ended per second'),
+    chart('offerLatencyMs.p99', 'Offer latency, p99'),
+    chart('taskLatencyMs.p99', 'Task latency, p99'),
+    chart('masterCpus', 'CPUs used by the master'),
+  ];
+
+  const rows = medianRows(sides);
+  const table = (isMain: boolean): Part => {
+    const own = rows.filter((row) => row.isMain === isMain);
+    return { kind: 'comparison', runs: names, rows: own.map((row) => ({ ...row, name: row.title })) };
+  };
+  const remarks = [
+    ...faults(sides).map((text): Part => ({ kind: 'text', tone: 'bad', text })),
+    ...oneSidedFigures(sides, rows).map((text): Part => ({ kind: 'text', text })),
+  ];
+
+  const settings = differences(sides, true);
+  const columns = ['', ...names].map((title) => ({ title, text: true }));
+  const ofSettings: Part =
+    settings.length === 0
+      ? { kind: 'text', text: 'None: the settings are the same.' }
+      : { kind: 'table', columns, rows: settings };
+  return {
+    title: 'Load tests compared',
+    answer,
+    chart: ratiosChart(sides, rows),
+    sections: [
+      { title: 'Main figures', parts: [table(true), ...remarks] },
+      { title: 'Over time', parts: charts },
+      { title: 'Other figures', parts: [table(false)] },
+      { title: 'Different settings', parts: [ofSettings] },
+    ],
+  };
+}
