@@ -3,7 +3,16 @@
  * processes, /etc and /var/lib. Only `systemctl` and `scp` are imitated.
  */
 import assert from 'node:assert/strict';
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -65,6 +74,8 @@ export interface Production {
   /** Repeats a step that only reads, until its output is as on the page. */
   await(step: Step): Promise<void>;
   host(machine: string): Host;
+  /** Gives a machine another address, boot id and name. Its disks stay. */
+  move(machine: string, address: string, name?: string): Promise<void>;
   /** The end of the logs of all services. */
   logs(): Promise<string>;
   close(): Promise<void>;
@@ -137,6 +148,21 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
 
     host: (machine) => machines.get(machine)!.host,
 
+    async move(machine, address, name = machine) {
+      const { host, terminal } = machines.get(machine)!;
+      symlinkSync(host.address, join(directory, address));
+      machines.delete(machine);
+      machines.set(name, { host: { ...host, address }, terminal });
+
+      await production.run(
+        name,
+        `device=$(ip -o address show to ${host.address} | cut -d ' ' -f 2)
+        ip address del ${host.address}/24 dev $device && ip address add ${address}/24 dev $device
+        cat /proc/sys/kernel/random/uuid > /var/lib/boot_id
+        mount --bind /var/lib/boot_id /proc/sys/kernel/random/boot_id`,
+      );
+    },
+
     async logs() {
       const ends = [...machines.keys()].map(async (machine) => {
         const { output } = await attempt(machine, 'tail -v -n 15 /var/lib/units/*.log');
@@ -172,14 +198,19 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
   return production;
 }
 
-/** Follows the page up to a cluster that runs a service, and that Prometheus scrapes. */
-export async function setUp(production: Production): Promise<void> {
+/** Follows the page up to a cluster that runs a service. */
+export async function startCluster(production: Production): Promise<void> {
   for (const step of [...stepsOf('Certificates and settings'), ...stepsOf('Start')]) await production.follow(step);
 
   const [contexts, agents, service] = stepsOf('Use it');
   await production.follow(contexts!);
   await production.await(agents!);
   await production.follow(service!);
+}
+
+/** The same, and Prometheus scrapes the cluster. */
+export async function setUp(production: Production): Promise<void> {
+  await startCluster(production);
 
   const [prometheus, targets] = stepsOf('Monitoring');
   await production.follow(prometheus!);
