@@ -210,7 +210,7 @@ test('the spare memory that a quick framework declines does not use up the share
   );
 });
 
-test('an awaited framework gets only the offers that keep its share, so a pool cannot lock the cluster', () => {
+test('an awaited framework gets only the offers that keep its share, so a holder cannot lock the cluster', () => {
   const world = cluster(60);
   const [pool, quick] = [0, 1].map(() =>
     world.responder(world.framework({ capabilities: [{ type: 'DEMAND' }] }).send({ type: 'SUPPRESS' })),
@@ -329,7 +329,7 @@ test('a used offer earns another event, even if the client has overdrawn its buc
   assert.equal(peer.offers().length, 8);
 });
 
-test('pools do not save their initial tokens until the offers of the others become optimistic', () => {
+test('holders do not save their initial tokens until the offers of the others become optimistic', () => {
   const world = cluster(600, { offerBudget: 100 });
   const pools = Array.from({ length: 5 }, () => world.framework());
   const offered = () => pools.flatMap((pool) => pool.offers()).length;

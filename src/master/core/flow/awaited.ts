@@ -3,20 +3,15 @@
  * quicker clients are about to take many of the free cpus, the slow client is allowed further offers, so that DRF, and
  * not response time, decides who gets those cpus.
  */
-import { GROW_MS } from '../../../allocator/filters/windows.js';
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { Resources } from '../../../resources/resources.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
+import { GROW_MS, OVERTAKEN_PART } from './constants.js';
 import { type Events, unusedPart } from './events.js';
-import { type Recipient, wantsMore } from './records.js';
-
-/**
- * How much quicker clients may take before a client with unanswered offers counts as falling behind, as a fraction of
- * the unused cpus. If 80 cpus were unused when the slow client got its offers, it falls behind once the others take 10.
- */
-const OVERTAKEN_PART = 1 / 8;
+import { wantsMore } from './has-work.js';
+import type { Recipient } from './records.js';
 
 /**
  * Allows extra offers for slow clients, and returns those clients. A client qualifies if it has unanswered offers and

@@ -3,12 +3,7 @@
  * token. The budget is the total refill rate, which is split evenly among the buckets that are not full. Buckets are
  * refilled lazily: as in fair queueing, one shared counter tracks the tokens earned per bucket.
  */
-
-/**
- * The fixed part of the default budget, in offers per second. On top of this, the default budget pays for one OFFERS
- * event per client in each allocation interval, as a client would get in Mesos.
- */
-const BASE_RATE = 1000;
+import { BASE_RATE } from './constants.js';
 
 export interface Bucket {
   /** How many offers the client can pay for. Negative if the client has received offers on credit (an overdraft). */

@@ -1,47 +1,60 @@
 /**
- * The state machine that decides when a rate-limited client may get offers. The allocation engine keeps each
- * client's offer limit, so only changes are sent to it.
+ * The state machine that decides when a rate-limited client may get offers. The allocation engine keeps each client's
+ * offer limit, so only changes are sent to it.
  *
- *             filled              answered, timeout
- *     open ──────────▶ awaiting ─────────────────────▶ throttled
- *      ▲                                                   │
- *      └──────────── it has the tokens for an event ───────┘
- *
- * Four more states hold offers back:
- * - `holding`: the client has unanswered exclusive offers. It gets more at the periodic allocation run, as in Mesos.
- * - `rationed`: it has just declined many agents (rations.ts). It too gets more at the periodic run.
- * - `paused`: the master is letting the client's offer filters expire (whole-events.ts).
+ * - `open`: the client may get offers.
+ * - `awaiting`: it has got a full event, and has not answered yet.
+ * - `throttled`: it lacks the tokens for an event, or its latest event is less than `GROW_MS` old.
+ * - `rationed`: it has just declined many agents (rations.ts). It gets more at the tick.
+ * - `holding`: it has unanswered exclusive offers. It too gets more at the tick, as in Mesos.
+ * - `paused`: the master is letting its offer filters expire (whole-events.ts).
  * - `at-quota`: more offers would exceed its quota (optimistic/overlaps.ts).
- *
- * The last two interrupt any state, until their timeout or until the client uses an offer. A REVIVE ends every state.
+ * - `removed`: it takes no unsolicited offers any more.
  */
-import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
+import { GROW_MS, GROWTH, RESPONSE_MS, WINDOW_END } from './constants.js';
+import { hasJustRevived, isBusy, wantsMore } from './has-work.js';
 import { isRationed, rationSize } from './rations.js';
-import { hasJustRevived, isBusy, type Recipient, wantsMore } from './records.js';
+import type { Recipient } from './records.js';
 
-/** How long the master waits for a client to answer an OFFERS event. */
-export const RESPONSE_MS = 1000;
+type State = Recipient['state'];
 
 /**
- * The inputs of the state machine. `changed`: the client's tokens or offer history have changed. `filled`: the client
- * was sent an OFFERS event with the maximum number of offers allowed.
+ * What happens to a client. `changed`: its tokens or its offer history have changed. `filled`: it was sent an OFFERS
+ * event with the maximum number of offers allowed.
  */
-type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
+type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout';
 
-/** The inputs that end each of these waiting states. Other states are re-evaluated on every input. */
-const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
-  awaiting: ['answered', 'revived', 'timeout'],
-  paused: ['used', 'revived', 'timeout'],
-  'at-quota': ['used', 'revived', 'timeout'],
+/** These inputs lead from every state to the state of the same name. */
+type Interrupt = 'paused' | 'at-quota' | 'removed';
+
+/** The next state is the first that applies of `holding`, `rationed`, `throttled` and `open` (`pickState`). */
+const PICK = 'pick';
+const STAY = 'stay';
+
+/** The next state, by state and input. */
+const TRANSITIONS: Record<State, Record<Input, 'awaiting' | typeof PICK | typeof STAY>> = {
+  open: { changed: PICK, filled: 'awaiting', answered: PICK, used: PICK, revived: PICK, timeout: PICK },
+  awaiting: { changed: STAY, filled: STAY, answered: PICK, used: STAY, revived: PICK, timeout: PICK },
+  throttled: { changed: PICK, filled: 'awaiting', answered: PICK, used: PICK, revived: PICK, timeout: PICK },
+  rationed: { changed: PICK, filled: 'awaiting', answered: PICK, used: PICK, revived: PICK, timeout: PICK },
+  holding: { changed: PICK, filled: PICK, answered: PICK, used: PICK, revived: PICK, timeout: PICK },
+  paused: { changed: STAY, filled: 'awaiting', answered: STAY, used: PICK, revived: PICK, timeout: PICK },
+  'at-quota': { changed: STAY, filled: 'awaiting', answered: STAY, used: PICK, revived: PICK, timeout: PICK },
+  removed: { changed: STAY, filled: STAY, answered: STAY, used: STAY, revived: STAY, timeout: STAY },
 };
 
 /**
- * Applies an input to a client's state machine, and updates the client's offer limit in the allocator. The
- * inputs `paused` and `at-quota` enter the state of the same name, which lasts until `untilMs`.
+ * Applies an input to a client's state machine, and updates the client's offer limit in the allocator. The state that
+ * an interrupt enters lasts until `untilMs`.
  */
-export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {
+export function transition(
+  state: MasterState,
+  recipient: Recipient,
+  input: Input | Interrupt,
+  untilMs = Infinity,
+): void {
   const { flow, nowMs } = state;
   const tokens = flow.budget.tokensOf(recipient.bucket, nowMs);
 
@@ -51,18 +64,25 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
 
   if (input === 'paused' || input === 'at-quota' || input === 'removed') {
     enter(state, recipient, input, untilMs);
-  } else if (input === 'filled' && !recipient.isLate && recipient.state !== 'holding') {
-    if (recipient.state !== 'awaiting') enter(state, recipient, 'awaiting', nowMs + RESPONSE_MS);
-  } else if (ENDED_BY[recipient.state]?.includes(input) !== false) {
-    const readyMs = input === 'revived' ? nowMs : readyMsOf(state, recipient, tokens);
-    const rationMs = nextRationMs(state, recipient);
-    if (isHolding(state, recipient)) enter(state, recipient, 'holding', Infinity);
-    else if (rationMs > nowMs) enter(state, recipient, 'rationed', rationMs);
-    else if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
-    else open(state, recipient);
+  } else {
+    // The master does not wait again for a client that is already late with an answer.
+    const next = TRANSITIONS[recipient.state][input === 'filled' && recipient.isLate ? 'changed' : input];
+    if (next === 'awaiting') enter(state, recipient, 'awaiting', nowMs + RESPONSE_MS);
+    else if (next === PICK) pickState(state, recipient, input, tokens);
   }
 
   updateLimits(state, recipient, tokens);
+}
+
+function pickState(state: MasterState, recipient: Recipient, input: Input, tokens: number): void {
+  const { nowMs } = state;
+  const readyMs = input === 'revived' ? nowMs : readyMsOf(state, recipient, tokens);
+  const rationMs = nextRationMs(state, recipient);
+
+  if (isHolding(state, recipient)) enter(state, recipient, 'holding', Infinity);
+  else if (rationMs > nowMs) enter(state, recipient, 'rationed', rationMs);
+  else if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
+  else open(state, recipient);
 }
 
 /**
@@ -125,7 +145,7 @@ function open(state: MasterState, recipient: Recipient): void {
   recipient.filledMs = null;
 }
 
-function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipient['state'], untilMs: number): void {
+function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: State, untilMs: number): void {
   if (recipient.state === 'awaiting') flow.awaited.delete(recipient);
 
   if (next === 'open' && recipient.state !== 'open') {

@@ -6,7 +6,8 @@
  * apply to the periodic allocation run, or to resources that have just become free.
  */
 import type { MasterState } from '../state.js';
-import { hasJustRevived, type Recipient, wantsMore } from './records.js';
+import { hasJustRevived, hasUnmetRevive, wantsMore } from './has-work.js';
+import type { Recipient } from './records.js';
 
 /**
  * Delays the client's next offers after it has declined one agent, or the rest of a used offer, with an offer filter.
@@ -42,24 +43,23 @@ export function isRationed(state: MasterState, recipient: Recipient): boolean {
   const { nowMs } = state;
   if (recipient.rationMs === null || !recipient.history.declinesPromptly || !hasRations(state)) return false;
 
-  const hasUnmetRevive = recipient.hasRevived && recipient.usedMs < recipient.revivedMs;
-  return !hasUnmetRevive && !hasJustRevived(recipient, nowMs) && !wantsMore(recipient, nowMs);
+  return !hasUnmetRevive(recipient) && !hasJustRevived(recipient, nowMs) && !wantsMore(recipient, nowMs);
 }
 
 /**
  * The maximum number of offers in a client's OFFERS event between periodic allocation runs. It is Infinity, except for
  * two kinds of client, which get about (number of agents ÷ number of clients):
  * - A rationed client (`isRationed`).
- * - A new client that has used offers, but has never declined or sent REVIVE. It may turn out to keep offers without
- *   answering. Without a limit, it would lock all the agents that the rationed clients leave free.
+ * - A new client that has used offers, but has never declined or sent REVIVE. It may turn out to be a holder.
+ *   Without a limit, it would lock all the agents that the rationed clients leave free.
  */
 export function rationSize(state: MasterState, recipient: Recipient): number {
   const { budget } = state.flow;
   const { history, usedMs, hasRevived, frameworkId } = recipient;
   const hasOnlyLaunched = usedMs > -Infinity && history.refuseMs === null && !hasRevived && hasRations(state);
-  const mayBePool = hasOnlyLaunched && state.frameworks.get(frameworkId)!.offerState.keptMs === null;
+  const mayBeHolder = hasOnlyLaunched && state.frameworks.get(frameworkId)!.offerState.keptMs === null;
 
-  return mayBePool || isRationed(state, recipient) ? Math.max(budget.leastEvent, equalPart(state)) : Infinity;
+  return mayBeHolder || isRationed(state, recipient) ? Math.max(budget.leastEvent, equalPart(state)) : Infinity;
 }
 
 /** How many agents Mesos offers to each client in an allocation interval, if all shares are equal. */

@@ -1,20 +1,10 @@
 /** Maintains the list of clients whose offers are rate-limited, as frameworks come, go and change their demand. */
 import type { Framework, MasterState } from '../state.js';
 import { transition } from './client-state.js';
+import { KEPT_MS, SUBSCRIBE_SECONDS } from './constants.js';
+import { hasUsedSinceRevive } from './has-work.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
-
-/**
- * A new client's token bucket starts with at least this many seconds of its part of the fixed budget, or with one token
- * per agent if that is less. These tokens pay for an initial burst of offers.
- */
-const SUBSCRIBE_SECONDS = 10;
-
-/**
- * How long a new client may leave an offer unanswered before it risks losing its initial extra tokens (`noteSeenAll`).
- * This is well below `EXCLUSIVE_MS`, the time after which the offer becomes optimistic.
- */
-const KEPT_MS = 5000;
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
   return active && !usesQueue && roles.has(role) && !suppressedRoles.has(role) && !demandRoles.has(role);
@@ -142,7 +132,7 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
 
   // OFFERS events start small and then grow. Restart that ramp-up only if the client has sent SUPPRESS, or has used an
   // offer, since its previous REVIVE.
-  const startsSmall = wasSuppressed || recipient.usedMs >= recipient.revivedMs;
+  const startsSmall = wasSuppressed || hasUsedSinceRevive(recipient);
   if (startsSmall) recipient.filledMs = null;
   recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);
   recipient.revivedMs = nowMs;

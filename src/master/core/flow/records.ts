@@ -7,13 +7,12 @@ import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import { type Bucket, Budget } from './budget.js';
 
-/** A framework is assumed to have work for this long after a launch or REVIVE. */
-export const RECENT_MS = 60_000;
-
 /** How a framework has responded to offers. A timestamp is -Infinity if the event has never happened. */
 export interface OfferHistory {
   /** The time of the framework's latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
+  /** Whether the framework has ever lost a launch for its offers. */
+  hasLostLaunch: boolean;
   declinedMs: number;
   declinesPromptly: boolean;
   /** The duration of the offer filter in the framework's latest decline; null if it has never declined. */
@@ -144,9 +143,8 @@ export interface Flow {
   /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
   /**
-   * Whether a framework has newly been found to leave offers unanswered until they become optimistic. If so, the next
-   * freed resources go first to clients with work, among clients with equal shares. `offerFreed` in run.ts explains
-   * why, and clears the flag.
+   * Whether a framework has newly become a holder. If so, the next freed resources go first to clients with work, among
+   * clients with equal shares. `offerFreed` in steps.ts explains why, and clears the flag.
    */
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */
@@ -170,6 +168,7 @@ export interface Flow {
 export function newOfferHistory(): OfferHistory {
   return {
     askedMs: -Infinity,
+    hasLostLaunch: false,
     declinedMs: -Infinity,
     declinesPromptly: false,
     refuseMs: null,
@@ -203,21 +202,4 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
     filtersEndMs: 0,
     dueMs: Infinity,
   };
-}
-
-/**
- * Whether a framework is likely to use offers: it has launched or revived recently, or has declined no offer since its
- * last launch or REVIVE.
- */
-export function isBusy({ askedMs, declinedMs }: OfferHistory, nowMs: number): boolean {
-  return nowMs - askedMs < RECENT_MS || askedMs > declinedMs;
-}
-
-export function hasJustRevived({ hasRevived, revivedMs }: Recipient, nowMs: number): boolean {
-  return hasRevived && nowMs < revivedMs + RECENT_MS;
-}
-
-/** Whether a client seems to have waiting tasks. */
-export function wantsMore({ wantedMs }: Recipient, nowMs: number): boolean {
-  return nowMs - wantedMs < RECENT_MS;
 }

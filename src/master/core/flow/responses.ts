@@ -12,7 +12,8 @@ import { topLevelRole } from '../../../resources/role-name.js';
 import { filterEndMs } from '../offers/filters.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
-import { RESPONSE_MS, transition } from './client-state.js';
+import { transition } from './client-state.js';
+import { RESPONSE_MS } from './constants.js';
 import { chargeRation, isRationed } from './rations.js';
 import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
@@ -35,6 +36,12 @@ export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Fram
 
   const common = [...(history.smallestTask ?? own)].filter(([name]) => own.has(name));
   history.smallestTask = new Map(common.map(([name, amount]) => [name, Math.min(amount, own.get(name)!)]));
+}
+
+/** Records a launch that was lost for its offers. It still shows that the framework has work. */
+export function noteLostLaunch({ nowMs }: MasterState, { offerHistory }: Framework): void {
+  offerHistory.hasLostLaunch = true;
+  offerHistory.askedMs = nowMs;
 }
 
 /**

@@ -11,22 +11,10 @@
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
-import { EXCLUSIVE_MS } from '../optimistic/records.js';
 import type { MasterState, Offer } from '../state.js';
-import { type Decline, isBusy, type Recipient, type Rotation } from './records.js';
-
-/**
- * Before it requests an allocation cycle for a declined agent, the master checks whether any client wants the agent.
- * With more clients to check than this, it skips the check, because the cycle is cheaper.
- */
-const FEW_TAKERS = 16;
-
-/**
- * Caps the number of tracked declines, which could otherwise reach clients × agents in each allocation interval. With
- * 100 clients, declines are tracked for at most 300 agents at a time. The other agents are offered in plain fair-share
- * order.
- */
-const MAX_DECLINES = 30_000;
+import { EXCLUSIVE_MS, FEW_TAKERS, MAX_DECLINES } from './constants.js';
+import { isBusy } from './has-work.js';
+import type { Decline, Recipient, Rotation } from './records.js';
 
 /**
  * Requests an allocation cycle for these agents if another client may want them. Called after a client has declined its

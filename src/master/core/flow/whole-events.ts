@@ -9,28 +9,19 @@
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
 import { isEligible, transition } from './client-state.js';
+import {
+  AFTER_USE_MS,
+  FIRST_PAUSE_BACKOFF_MS,
+  MAX_PAUSE_BACKOFF_MS,
+  MAX_PAUSE_MS,
+  RECENT_MS,
+  STRETCH,
+  WHOLE_EVENT,
+} from './constants.js';
 import type { Events } from './events.js';
-import { type OfferHistory, RECENT_MS, type Recipient } from './records.js';
+import { isServed } from './has-work.js';
+import type { OfferHistory, Recipient } from './records.js';
 import { stopSkipping } from './rotations.js';
-
-const WHOLE_EVENT = 1000;
-
-/** To build a whole event, agents are visited in chunks of this size. */
-const STRETCH = 250;
-
-/**
- * A new client gets no whole event for this long, unless it launches a task or sends REVIVE. It needs none yet, because
- * the extra tokens that it got on subscribing have just paid for many offers.
- */
-const AFTER_SUBSCRIBE_MS = 16_000;
-/** After a client has used an offer, it gets no whole event for this long, unless it sends REVIVE. */
-const AFTER_USE_MS = 8000;
-
-const MAX_PAUSE_MS = 10_000;
-
-/** The minimum time between two pauses of a client starts at `FIRST_BACKOFF_MS`, and doubles up to `MAX_BACKOFF_MS`. */
-const FIRST_BACKOFF_MS = 8000;
-const MAX_BACKOFF_MS = 64_000;
 
 /**
  * How many offers to allow at least in a framework's first OFFERS event after a REVIVE; 0 means the usual limit.
@@ -56,22 +47,13 @@ export function noteFilter(state: MasterState, recipient: Recipient, untilMs: nu
     hasSeenAll: false,
     refusesUntilMs: 0,
     pausedMs: -Infinity,
-    backoffMs: FIRST_BACKOFF_MS / 2,
+    backoffMs: FIRST_PAUSE_BACKOFF_MS / 2,
   });
   sweep.refusesUntilMs = untilMs;
   flow.filtersEndMs = Math.max(flow.filtersEndMs, untilMs);
 
   const isLater = untilMs >= recipient.untilMs && untilMs <= sweep.pausedMs + MAX_PAUSE_MS;
   if (recipient.state === 'paused' && isLater) transition(state, recipient, 'paused', untilMs + 1);
-}
-
-/**
- * Whether the client needs neither a whole event nor a pause, because it has recently subscribed or used an offer. Both
- * would only delay its next tasks: a pause stops its offers, and a whole event makes it decline many agents at once.
- */
-function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: number, afterUseMs: number): boolean {
-  if (history.askedMs < sinceMs) return nowMs < sinceMs + AFTER_SUBSCRIBE_MS;
-  return usedMs >= revivedMs && nowMs < usedMs + afterUseMs;
 }
 
 /**
@@ -97,7 +79,7 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   if (!isSplitByFilters && !isSplitByRotations) return;
 
   sweep.pausedMs = nowMs;
-  sweep.backoffMs = Math.min(2 * sweep.backoffMs, MAX_BACKOFF_MS);
+  sweep.backoffMs = Math.min(2 * sweep.backoffMs, MAX_PAUSE_BACKOFF_MS);
   transition(state, recipient, 'paused', Math.max(sweep.refusesUntilMs + 1, nowMs + steering.intervalMs / 2));
 }
 

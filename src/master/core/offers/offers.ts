@@ -262,8 +262,8 @@ export function rescindOffer(state: MasterState, offer: Offer, effects: MasterEf
 }
 
 /**
- * Rescinds an offer for a reason of the optimistic flow: its resources or its quota are taken, or a larger offer replaces
- * it. An ACCEPT may still name it for a while, and is then handled as one of an optimistic offer.
+ * Rescinds an offer for a reason of the optimistic flow: its resources or its quota are taken, or a larger offer
+ * replaces it. An ACCEPT may still name it for a while, and is then handled as one of an optimistic offer.
  */
 export function rescindOptimistically(state: MasterState, offer: Offer, effects: MasterEffect[]): void {
   rescindOffer(state, offer, effects);

@@ -6,12 +6,8 @@
  */
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { MasterEffect } from '../events.js';
+import { SILENCE_MS, STALL_MS } from '../flow/constants.js';
 import type { Framework, MasterState } from '../state.js';
-
-const SILENCE_MS = 3000;
-
-/** If the timer fires this late, the master itself was stalled, and may not have read the latest calls yet. */
-export const STALL_MS = 500;
 
 function arm(framework: Framework, atMs: number, effects: MasterEffect[]): void {
   framework.silenceAtMs = atMs;

@@ -9,6 +9,7 @@ import type { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import type { MasterEffect } from '../events.js';
+import { EXCLUSIVE_MS } from '../flow/constants.js';
 import { newAcceptance, performAccept, refuseAll, refuseOperations, tasksOf } from '../offers/accept.js';
 import { lastingFromNow } from '../offers/filters.js';
 import { findOffer, resourcesIn } from '../offers/offer-table.js';
@@ -18,7 +19,7 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { armOptimistic } from './exclusivity.js';
 import { explainMisfits, type Fit, fitOperations, type Free } from './fit.js';
 import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
-import { EXCLUSIVE_MS, type WaitingAccept } from './records.js';
+import type { WaitingAccept } from './records.js';
 
 export type CallHandler = (
   state: MasterState,

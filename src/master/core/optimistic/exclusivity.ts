@@ -1,16 +1,10 @@
 /** Decides how long a framework's unanswered offers stay exclusive before they become optimistic. */
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { MasterEffect } from '../events.js';
-import { RECENT_MS } from '../flow/records.js';
+import { BRIEF_MS, EXCLUSIVE_MS } from '../flow/constants.js';
+import { isRecent } from '../flow/has-work.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
-import { EXCLUSIVE_MS } from './records.js';
-
-/**
- * How long an offer stays exclusive if its framework is known to leave offers unanswered. This is just long enough to
- * launch tasks that are already waiting.
- */
-const BRIEF_MS = 250;
 
 export function armOptimistic({ optimistic }: MasterState, atMs: number, effects: MasterEffect[]): void {
   if (atMs >= optimistic.timerMs) return;
@@ -62,7 +56,7 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
 }
 
 /**
- * Marks the offer's framework as a hoarder (`keptMs`) if the offer has been unanswered for `EXCLUSIVE_MS`. A hoarder's
+ * Marks the offer's framework as a holder (`keptMs`) if the offer has been unanswered for `EXCLUSIVE_MS`. A holder's
  * offers stay exclusive only for `BRIEF_MS`. Offers that are too small for the framework's tasks do not count, since
  * many simple frameworks never answer them.
  */
@@ -75,10 +69,9 @@ export function noteAge({ flow, nowMs }: MasterState, offer: Offer): void {
 }
 
 /**
- * Records how quickly a framework has answered an offer. Also clears its mark as a hoarder of offers (`keptMs`) if all
- * of these hold:
+ * Records how quickly a framework has answered an offer. Also clears its mark as a holder (`keptMs`) if:
  * - The answer came within `EXCLUSIVE_MS`.
- * - The answer is a decline, or the mark is at least `RECENT_MS` old. (Even hoarders launch promptly if they have
+ * - The answer is a decline, or the mark is at least `RECENT_MS` old. (Even holders launch promptly if they have
  *   work.)
  * - The framework holds no other usable offer that is at least as old as the answered one.
  */
@@ -89,7 +82,7 @@ export function noteResponse({ nowMs }: MasterState, answered: Offer, isDecline:
     offerState.quickestMs = nowMs - madeMs;
 
   if (offerState.keptMs === null || nowMs >= madeMs + EXCLUSIVE_MS) return;
-  if (!isDecline && nowMs < offerState.keptMs + RECENT_MS) return;
+  if (!isDecline && isRecent(offerState.keptMs, nowMs)) return;
 
   for (const open of [optimisticOffers, offers]) {
     for (const offer of open) if (offer.madeMs <= madeMs && fitsTask(offer)) return;

@@ -9,19 +9,12 @@
 import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
 import { NO_QUANTITIES } from '../../../resources/quantities.js';
-import { RECENT_MS, type Recipient } from '../flow/records.js';
+import { ATTEMPT_MS, EXCLUSIVE_MS, FIRST_GATHERING_BACKOFF_MS, MAX_GATHERING_BACKOFF_MS } from '../flow/constants.js';
+import { isRecent, mayHaveWork } from '../flow/has-work.js';
+import type { Recipient } from '../flow/records.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
-import { EXCLUSIVE_MS, type Gathering } from './records.js';
-
-const FIRST_BACKOFF_MS = 60_000;
-const MAX_BACKOFF_MS = 480_000;
-
-/**
- * The time limit for gathering that resumes after a backoff. If the client launches nothing in this time, it must back
- * off again, even if it has not reached its fair share. Slow frameworks get more time (`extraHoldMs`).
- */
-const ATTEMPT_MS = 60_000;
+import type { Gathering } from './records.js';
 
 function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): Gathering | undefined {
   const recipient = framework.recipients.get(role);
@@ -76,7 +69,7 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const revived = all.filter(({ hasRevived }) => hasRevived);
 
   const present = [...state.frameworks.values()].filter(({ recipients, tasks, offerHistory }) => {
-    return recipients.size > 0 || tasks.size > 0 || nowMs - offerHistory.askedMs < RECENT_MS;
+    return recipients.size > 0 || tasks.size > 0 || isRecent(offerHistory.askedMs, nowMs);
   });
   const frameworkIds = present.map(({ id }) => id);
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
@@ -107,7 +100,7 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
   if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS + extraMs)) {
-    backoffMs = Math.min(Math.max(FIRST_BACKOFF_MS, 2 * backoffMs), MAX_BACKOFF_MS);
+    backoffMs = Math.min(Math.max(FIRST_GATHERING_BACKOFF_MS, 2 * backoffMs), MAX_GATHERING_BACKOFF_MS);
     stoppedMs = nowMs;
     fromMs = nowMs + backoffMs;
   }
@@ -129,12 +122,6 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   });
 }
 
-/** Records a launch that failed because its offers were no longer valid. It still shows that the framework has work. */
-export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistory }: Framework): void {
-  offerState.hasLostLaunch = true;
-  offerHistory.askedMs = nowMs;
-}
-
 /**
  * The extra time for which a framework may gather offers because it is slow to answer them; 0 for other frameworks.
  * - If its fastest answer took between 10 and 60 s, the result is that time.
@@ -145,16 +132,16 @@ export function noteLostLaunch({ nowMs }: MasterState, { offerState, offerHistor
  */
 function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
   const { offerState, offerHistory, offers, optimisticOffers } = framework;
-  const { quickestMs, hasLostLaunch } = offerState;
-  const mayHaveWork = isRepeated || hasLostLaunch;
+  const { quickestMs } = offerState;
+  const mayBeSlow = mayHaveWork(offerHistory, isRepeated);
 
   if (quickestMs === Infinity) {
     const isIdle = [offers, optimisticOffers].some(([oldest]) => nowMs - (oldest?.madeMs ?? nowMs) >= ATTEMPT_MS);
-    return mayHaveWork && !isIdle ? Infinity : 0;
+    return mayBeSlow && !isIdle ? Infinity : 0;
   }
 
   const isSlow = quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
-  return isSlow && (mayHaveWork || offerHistory.latestTask !== null) ? quickestMs : 0;
+  return isSlow && (mayBeSlow || offerHistory.latestTask !== null) ? quickestMs : 0;
 }
 
 /** When the client reached its fair share, counting both tasks and offers; Infinity if it is below that share. */

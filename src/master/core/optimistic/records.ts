@@ -6,12 +6,6 @@ import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
 import { type Owned, RescindedOffers } from './rescinded.js';
 
-/**
- * How long an unanswered offer stays exclusive before it becomes optimistic. A framework that lets this time pass is
- * said to hoard offers, and its offers get less time from then on (exclusivity.ts).
- */
-export const EXCLUSIVE_MS = 10_000;
-
 export type AmountsByRole = Map<string, Map<string, number>>;
 
 /** What the master tracks about one framework's unanswered offers, and about how quickly the framework answers. */
@@ -24,12 +18,10 @@ export interface OfferState<Offer> {
   readonly optimistic: AmountsByRole;
   /** The unreserved, non-revocable part of `optimistic`, to which quotas apply. */
   readonly underQuota: AmountsByRole;
-  /** When the framework last left a usable offer unanswered for too long; null if it is not known to hoard offers. */
+  /** When the framework last left a usable offer unanswered for too long; null unless it is a holder. */
   keptMs: number | null;
   /** The framework's fastest response to an offer that was large enough for a task; Infinity if there is none yet. */
   quickestMs: number;
-  /** Whether the framework has ever tried to launch tasks on offers that were no longer valid. */
-  hasLostLaunch: boolean;
   /**
    * When the master next checks whether the framework's exclusive offers should become optimistic; Infinity if no check
    * is scheduled.
@@ -128,7 +120,6 @@ export function newOfferState<Offer>(): OfferState<Offer> {
     underQuota: new Map(),
     keptMs: null,
     quickestMs: Infinity,
-    hasLostLaunch: false,
     checkMs: Infinity,
     accepts: new Set(),
     acceptOfTask: new Map(),

@@ -3,9 +3,7 @@
  * or its ACCEPT may cross one. Its tasks then start if they fit into what is free (fit.ts).
  */
 import type { OfferId } from '../../../protocol/schema/schema.js';
-
-/** How long an ACCEPT may name a rescinded offer. Fenzo keeps its offers for this long. */
-const RESCINDED_MS = 120_000;
+import { RESCINDED_MS } from '../flow/constants.js';
 
 export interface Owned {
   readonly id: OfferId;

@@ -3,10 +3,10 @@
  * other frameworks have taken.
  */
 import type { MasterEffect } from '../events.js';
+import { REVIEW_MS, STALL_MS } from '../flow/constants.js';
 import { noteUnused } from '../flow/responses.js';
 import { addOptimistic } from '../offers/offer-table.js';
 import { discardOffer, rescindOptimistically } from '../offers/offers.js';
-import { STALL_MS } from '../offers/silence.js';
 import { reoffer } from '../send.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterState, Offer } from '../state.js';
@@ -14,12 +14,6 @@ import { type CallHandler, retryAccepts } from './accepts.js';
 import { armOptimistic, expiredOffers } from './exclusivity.js';
 import { gather, needsReview, reviewShares } from './gathering.js';
 import { offersBeyondQuota, takenOffers } from './overlaps.js';
-
-/**
- * How often the master rechecks long-unanswered offers. It has to poll, because it is not notified when fair shares
- * change, or when the scheduler claims resources for a waiting request.
- */
-const REVIEW_MS = 1000;
 
 export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]): void {
   const { optimistic, nowMs } = state;

@@ -7,7 +7,7 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { missesPings } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
-import { isBusy } from '../../flow/records.js';
+import { isBusy } from '../../flow/has-work.js';
 import { isPreempting, preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';

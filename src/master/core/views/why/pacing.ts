@@ -1,7 +1,7 @@
 /** Explains why the master limits offers to a framework although agents are free, and suggests a remedy. */
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
+import { EXCLUSIVE_MS } from '../../flow/constants.js';
 import type { Recipient } from '../../flow/records.js';
-import { EXCLUSIVE_MS } from '../../optimistic/records.js';
 import type { Framework, MasterState } from '../../state.js';
 
 export interface Pacing {
