@@ -12,6 +12,9 @@ const POOLS =
   "load --agents 2000 --agent-resources 'cpus:8;mem:16000' --task-cpus 2 --task-length 5secs --rate 0 --fill 0.8 " +
   '--mix plain:10,filtering:10,reviving:10,spreading:10,slow:5,pooling:2 ' +
   '--warm-up 30secs --duration 60secs --allow-overload';
+const GATHERING =
+  'bench offer-flow --quick --size agents=30 --size mix=gathering:3 --size percent=60 --size jobTasks=10 ' +
+  '--contender mete-flow --contender mesos-flow';
 const QUOTAS = `load --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 --rate 500 ${SHORT}`;
 
 const SEARCH = "--rate 2000 --until 'taskLatencyMs.p99>=1000' --warm-up 8secs --duration 25secs --allow-overload";
@@ -38,6 +41,7 @@ export const MEASUREMENTS = {
   'flow-many-typescript': { command: `${MANY} ${VARIANTS.typescript}`, runs: 3 },
   'flow-pools': { command: POOLS, runs: 3 },
   'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
+  'flow-gathering': { command: GATHERING, runs: 1 },
   quotas: { command: QUOTAS, runs: 3 },
   'quotas-typescript': { command: `${QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
   'highest-mixed': { command: HIGHEST_MIXED, runs: 3 },

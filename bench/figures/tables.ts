@@ -128,17 +128,29 @@ function loadCells(name: MeasurementName): string[] {
   return [startsText(name), ...waits, `${cpus.median.toFixed(2)} ${spreadText(cpus)}`];
 }
 
+/** The same cells for the case in virtual time. It has waits, but neither a measured rate nor a CPU time. */
+function virtualCells(flow: ContenderName): string[] {
+  const runs = runsOf('flow-gathering');
+  const waits = ['median wait', 'p99 wait'].map((metric) => shortDuration(timeOf(runs, flow, metric).median));
+  return ['', ...waits, ''];
+}
+
 function flows(): string {
   const cases = [
     ['10 frameworks, 10,000 agents', 'flow-few'],
     ['2,000 frameworks, 5,000 agents', 'flow-many'],
-    ['47 frameworks with 2 pools, 2,000 busy agents', 'flow-pools'],
+    ['47 frameworks with 2 holders, 2,000 busy agents', 'flow-pools'],
   ] as const;
   const rows = cases.flatMap(([title, name]) => [
     [title, ...loadCells(name)],
     ["… with Mesos' flow", ...loadCells(`${name}-mesos`)],
   ]);
-  return markdownTable(['', ...LOAD_COLUMNS], rows);
+
+  const gathering = [
+    ['3 frameworks that gather, 30 agents, virtual time', ...virtualCells('mete-flow')],
+    ["… with Mesos' flow", ...virtualCells('mesos-flow')],
+  ];
+  return markdownTable(['', ...LOAD_COLUMNS], [...rows, ...gathering]);
 }
 
 function masterEngines(): string {

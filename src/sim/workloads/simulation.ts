@@ -32,6 +32,12 @@ import type { TaskBatch, Workload } from './model/workload.js';
 import { createVirtualMaster, type MasterObserver, type ToMaster, type VirtualMaster } from './virtual-master.js';
 import { createWorld, type World } from '../cluster/world.js';
 
+/** Times since the start of the simulation. */
+export interface Pause {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
 export interface SimulationOptions {
   readonly workload: Workload;
   /** Virtual time; absent: a new instance. */
@@ -42,6 +48,8 @@ export interface SimulationOptions {
   readonly frameworks?: readonly SimulatedFramework[];
   /** When each framework subscribes; absent: at the start. */
   readonly subscribeAtMs?: readonly number[];
+  /** For each framework, a time in which it reads no events, as in a long garbage collection. */
+  readonly pauses?: readonly (Pause | undefined)[];
   /** In addition to those of the workload. */
   readonly quotas?: readonly QuotaConfig[];
   readonly allocator: AllocatorOptions;
@@ -162,7 +170,14 @@ export class Simulation {
 
   private addFramework(framework: SimulatedFramework, position: number): FrameworkOutlet {
     const { world, offers, options } = this;
-    const send = this.master.connect(`${framework.plan.name}:0`, (messages) => {
+    const pause = options.pauses?.[position];
+    const send = this.master.connect(`${framework.plan.name}:0`, function receive(messages): void {
+      const elapsedMs = world.nowMs - world.startMs;
+      if (pause !== undefined && elapsedMs >= pause.fromMs && elapsedMs < pause.untilMs) {
+        world.schedule(world.startMs + pause.untilMs, () => receive(messages));
+        return;
+      }
+
       for (const message of messages as readonly SchedulerEvent[]) {
         if (message.type === 'ERROR') throw rejectedError(framework, message.message);
         if (message.type === 'OFFERS') {

@@ -9,11 +9,14 @@ export const SAMPLE_MS = 500;
 /** Returned resources are offered again within this time: `--reoffer-interval`, and the latency of a message. */
 export const REOFFER_MS = 7;
 
-/** A framework that keeps an offer for longer holds it. The slowest answer in a play takes 1.2 s. */
+/** A framework that keeps an offer for longer counts as a holder, even if it is only slow. */
 export const ANSWER_MS = 1500;
 
 /** For so long an offer is exclusive, an ACCEPT may wait, and a framework may hold its whole share. */
 export const EXCLUSIVE_MS = 10_000;
+
+/** The longest attempt at gathering, and the time before the first repeated one. */
+export const GATHERING_MS = 60_000;
 
 /** For so long an ACCEPT may name a rescinded offer. */
 export const RESCINDED_MS = 120_000;
@@ -22,7 +25,7 @@ export const RESCINDED_MS = 120_000;
 export const WHOLE_EVENT = 1000;
 export const WHOLE_EVENT_MS = 64_000;
 
-/** A play without a task or a new job for so long is stuck. The longest filters and pools last 2 minutes. */
+/** A play without a task or a new job for so long is stuck. Filters and kept offers last 2 minutes at most. */
 export const STUCK_MS = 135_000;
 
 const BASE_BUDGET = 1000;

@@ -158,6 +158,22 @@ test("a job that does not start under Mesos' flow either is counted as an exempt
   assert.deepEqual(exemptions, [{ reason: 'stuck-under-mesos', name: 'together' }]);
 });
 
+test('gathering excuses only a bounded wait', () => {
+  const members = [
+    member('plain', [[0, 1, 500]], { name: 'a', role: 'a' }),
+    member('silent', [], { name: 'b', role: 'b' }),
+  ];
+  const breachesAfter = (seconds: number) => {
+    const play = { members };
+    const verdict = scripted((master) => {
+      master.offer('b', 1);
+      for (let i = 0; i < seconds; i++) master.wait(1000);
+    }, play);
+    return namesOf(verdict).filter((name) => name === 'starved-by-holding');
+  };
+  assert.deepEqual([60, 300].map(breachesAfter), [[], ['starved-by-holding']]);
+});
+
 test('a simulated framework whose ACCEPT crosses a rescind launches the lost task again', () => {
   const play = { ...CLUSTER, agents: 1, members: [member('pooling', [[3001, 1, 500]])] };
   const [client] = judge(play, { ...MESOS_FLOW, master: { ...MESOS_FLOW.master, offerTimeoutMs: 3000 } }).ledger

@@ -1,4 +1,4 @@
-/** Plays in which a released version breaks a law: the first five 0.3.0, the others 0.4.0. */
+/** Plays in which a released version breaks a law: the first five 0.3.0, the last 0.5.0, the others 0.4.0. */
 import { createRandom } from '../../../src/base/random.js';
 import { type Kind, MEM_PER_CPU, type Member, type Play } from './play.js';
 import { memberOf, withStream } from './random-play.js';
@@ -132,5 +132,10 @@ export const KNOWN_PLAYS: Record<string, Play> = {
     agents: 20,
     minMs: 60_000,
     members: mix({ plain: 80 }).map((kind, i) => ({ ...memberOf(kind, i), role: 'ci', subscribeAtMs: 100 })),
+  },
+  'launch-on-a-rescinded-offer': {
+    ...CLUSTER,
+    agents: 1,
+    members: [member('stale', [[14_000, 4, 500]]), member('plain', [[2000, 1, 500]], { subscribeAtMs: 2000 })],
   },
 };

@@ -24,7 +24,7 @@ test(`the laws of the flow of offers hold in ${RUNS} random plays`, () => {
   }
 });
 
-test('rations do not help a new pool or a slow framework to lock the agents', () => {
+test('rations do not help a new holder or a slow framework to lock the agents', () => {
   for (const seed of [533, 4601]) assert.deepEqual(judge(randomPlay(seed)).breaches, [], `play ${seed}`);
 });
 

@@ -125,10 +125,12 @@ function withOwnCapabilities({ members }: Play, message) {
 export function perform(ledger: Ledger, flow: Flow = {}): (goesOn: () => boolean) => void {
   const { play } = ledger;
   const { seed, firstOffers, offerBudget, members } = play;
+  const frameworks = members.filter(({ kind }) => kind !== 'jobs');
   const world = createWorld();
   const simulation = new Simulation({
     workload: workloadOf(play),
-    subscribeAtMs: members.filter(({ kind }) => kind !== 'jobs').map(({ subscribeAtMs = 0 }) => subscribeAtMs),
+    subscribeAtMs: frameworks.map(({ subscribeAtMs = 0 }) => subscribeAtMs),
+    pauses: frameworks.map(({ pause }) => pause),
     world,
     seed,
     runsIdleTime: true,

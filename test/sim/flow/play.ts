@@ -1,6 +1,7 @@
 /** A play of the flow of offers: a cluster, settings, and members with their habits and work. It is plain data. */
 import { HABITS } from '../../../src/sim/workloads/model/habits.js';
 import { DEFAULT_BEHAVIOR, type OfferBehavior } from '../../../src/sim/workloads/model/workload.js';
+import type { Pause } from '../../../src/sim/workloads/simulation.js';
 
 /** `ideal` suppresses offers and sets no filter, `demand` states its demand, and `jobs` is the job controller. */
 export type Kind = keyof typeof HABITS | 'ideal' | 'demand' | 'jobs';
@@ -19,6 +20,8 @@ export interface Member {
   readonly cpus: number;
   readonly gpus?: number;
   readonly subscribeAtMs?: number;
+  /** It reads no events in this time, and then answers its offers before it sees their rescinds. */
+  readonly pause?: Pause;
   /** Differences from the behavior of its kind. */
   readonly changes?: Partial<OfferBehavior>;
   readonly work: readonly Work[];
@@ -62,4 +65,11 @@ export function behaviorOf({ kind, changes }: Member): OfferBehavior {
 /** Whether a job needs an agent for each of its tasks at the same time. */
 export function startsWhole(kind: Kind): boolean {
   return kind === 'together' || kind === 'gathering';
+}
+
+/** The longest time that a member takes for an answer which it means to give at once. */
+export function answerMsOf(member: Member): number {
+  const { holdMs } = behaviorOf(member);
+  const { fromMs = 0, untilMs = 0 } = member.pause ?? {};
+  return Math.max(holdMs === Infinity ? 0 : holdMs, untilMs - fromMs);
 }

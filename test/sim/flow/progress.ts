@@ -3,6 +3,7 @@ import { add, median, sum } from './amount.js';
 import {
   ANSWER_MS,
   EXCLUSIVE_MS,
+  GATHERING_MS,
   INTERVAL_MS,
   longestWaitMs,
   SAMPLE_MS,
@@ -13,7 +14,7 @@ import {
 import type { Check, Exemption } from './check.js';
 import { cpusWithinQuota, isBoundByQuota } from './entitlements.js';
 import type { Agent, Client, Ledger } from './ledger.js';
-import { behaviorOf, startsWhole } from './play.js';
+import { answerMsOf, behaviorOf, startsWhole } from './play.js';
 
 /** Means and medians of fewer jobs are mostly luck. */
 const MANY_JOBS = 50;
@@ -38,6 +39,26 @@ function isKeptBy(ledger: Ledger, holders: readonly Client[], client: Client): (
 /** Each holder in turn may keep an offer exclusive, and then its whole share. */
 function holdingMs({ clients }: Ledger, client: Client): number {
   return clients.filter((other) => other !== client && other.isHolder).length * 2 * (EXCLUSIVE_MS + INTERVAL_MS);
+}
+
+/** The time in which the longest task of each member ends, one after the other. */
+function longestTasksMs({ play }: Ledger): number {
+  return sum(play.members.map(({ work }) => Math.max(0, ...work.map(({ lengthMs }) => lengthMs))));
+}
+
+/** A holder may gather while tasks take the rest of its share, and then for one attempt and one answer. */
+function gatheringMs(ledger: Ledger, client: Client): number {
+  const holders = ledger.clients.filter((other) => other !== client && other.isHolder);
+  return longestTasksMs(ledger) + sum(holders.map(({ member }) => GATHERING_MS + answerMsOf(member)));
+}
+
+/**
+ * A member that answers after its exclusive time may lose its offers, and then a launch. Each costs one more answer.
+ * Before its first answer it looks idle, so it may also have to wait for its next attempt at gathering.
+ */
+function lateAnswersMs({ member }: Client): number {
+  const answerMs = answerMsOf(member);
+  return answerMs >= EXCLUSIVE_MS ? 2 * answerMs + GATHERING_MS : 0;
 }
 
 /** The time in which the client gets the agents that it needs. With the default budget, a few arbitrary ones take none. */
@@ -83,9 +104,10 @@ const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => 
   function extensionsOf(client: Client): [Exemption, number][] {
     const { member } = client;
     const caps = {
-      'no-room': sum(play.members.map(({ work }) => Math.max(0, ...work.map(({ lengthMs }) => lengthMs)))),
+      'no-room': longestTasksMs(ledger),
       'own-filters': 1000 * behaviorOf(member).refuseSeconds * member.work.length,
       'exclusive-offers': holdingMs(ledger, client),
+      gathering: gatheringMs(ledger, client),
     };
     return [
       ...[...blockedMs.get(client)].map(([reason, ms]): [Exemption, number] => [
@@ -93,6 +115,7 @@ const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => 
         Math.min(ms, caps[reason] ?? ms),
       ]),
       ['budget', pacingMs(ledger, client)],
+      ['late-answers', lateAnswersMs(client)],
       ['whole-event', member.kind === 'together' ? WHOLE_EVENT_MS : 0],
     ];
   }
@@ -104,11 +127,7 @@ const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => 
   }
 
   function isUndecided(client: Client): boolean {
-    if (
-      client.nextJob === undefined ||
-      ['gathering', 'own-fragments'].includes(obstacleOf(ledger, gatherers.current, client))
-    )
-      return false;
+    if (client.nextJob === undefined || obstacleOf(ledger, gatherers.current, client) === 'own-fragments') return false;
 
     const boundMs = longestWaitMs(mesosWaitOf(client)) + sum(extensionsOf(client).map(([, ms]) => ms));
     return boundMs < Infinity && waitOf(client) <= boundMs;
@@ -179,6 +198,8 @@ interface Wait {
 const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
   const { clients, agents } = ledger;
   const waits = new Map<Client, Map<Agent, Wait>>();
+  /** Whether gathering excuses a wait now. The play then goes on, until the wait or the excuse ends. */
+  let isExcusing = false;
 
   /** A declined agent goes to each other client first: at once if this one has asked, else with the next allocation. */
   function passingMs(client: Client): number {
@@ -201,6 +222,7 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
 
     const declinedMs = passingMs(client);
     const heldMs = declinedMs + holdingMs(ledger, client);
+    const gatheredMs = heldMs + gatheringMs(ledger, client);
     const isHeld = isKeptBy(
       ledger,
       clients.filter(({ isHolder }) => isHolder),
@@ -215,7 +237,8 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       const wait = before.get(agent)?.sinceMs > agent.launchedMs ? before.get(agent) : { sinceMs: nowMs };
       current.set(agent, wait);
       wait.wasHeld ||= isHeld(agent);
-      if (isGathered(agent)) wait.excuse = { reason: 'gathering', atMs: nowMs };
+      const mayBeGathered = nowMs - wait.sinceMs <= gatheredMs;
+      if (mayBeGathered && isGathered(agent)) wait.excuse = { reason: 'gathering', atMs: nowMs };
       else if (isDemanded && agent.unused.cpus < agent.size.cpus)
         wait.excuse = { reason: 'kept-for-demand', atMs: nowMs };
 
@@ -223,8 +246,10 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       if (wait.sinceMs >= dueSinceMs) continue;
 
       const check = wait.wasHeld ? 'starved-by-holding' : 'starved-by-declining';
-      if (wait.excuse?.atMs >= dueSinceMs) exempt(wait.excuse.reason, client);
-      else report(check, client, `has waited for ${agent.name} since ${wait.sinceMs}`);
+      const reason = wait.excuse?.atMs >= dueSinceMs ? wait.excuse.reason : undefined;
+      if (reason === undefined) report(check, client, `has waited for ${agent.name} since ${wait.sinceMs}`);
+      else exempt(reason, client);
+      isExcusing ||= reason === 'gathering';
     }
   }
 
@@ -240,7 +265,9 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
         if (event.some((offer) => client.canUse(offer.agent, offer))) waits.delete(client);
       }
     },
+    isUndecided: () => isExcusing,
     sample() {
+      isExcusing = false;
       const accepting = new Set([...ledger.accepted.values()].map(({ client }) => client));
       for (const client of clients) {
         const isStarving =

@@ -149,6 +149,24 @@ function scarce(random: Random): Draft {
   return { ...play, minMs: 0, gpuAgents, members: [...play.members, member] };
 }
 
+/** One or two more members take 2 to 60 s for each answer, or pause once. The slow ones may ignore rescinds. */
+function sluggish(random: Random): Draft {
+  const play = mixed(random);
+  const places = Math.ceil((play.agents * play.agentCpus) / random.pick([1, 2, 4]));
+  const late = Array.from({ length: random.whole(1, 2) }, (_, i): Member => {
+    const kind = random.pick<Kind>(['plain', 'ideal', 'filtering']);
+    const member = { ...memberOf(kind, play.members.length + i), work: someWork(kind, play.agents, places, random) };
+    if (random.chance(0.3)) {
+      const fromMs = random.whole(0, 20_000);
+      return { ...member, pause: { fromMs, untilMs: fromMs + random.pick([5000, 20_000, 60_000]) } };
+    }
+
+    const holdMs = random.pick([2000, 5000, 9000, 12_000, 15_000, 30_000, 60_000]);
+    return { ...member, changes: { holdMs, ignoresRescinds: random.chance(0.5) } };
+  });
+  return { ...play, members: [...play.members, ...late] };
+}
+
 /** Each member could fill the cluster with short tasks. */
 function saturated(random: Random): Draft {
   const agentCpus = random.pick([1, 1, 2, 4]);
@@ -242,6 +260,7 @@ const FAMILIES: readonly [name: string, period: number, draft: (random: Random) 
   ['idle-minutes', 23, (random) => afterIdleTime(random, random.whole(70_000, 300_000))],
   ['saturated', 17, saturated],
   ['scarce', 11, scarce],
+  ['sluggish', 7, sluggish],
   ['mixed', 1, mixed],
 ];
 

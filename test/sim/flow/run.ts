@@ -4,12 +4,13 @@
  * `--shrink CHECK` simplifies it first, and `--mesos` uses Mesos' flow.
  */
 import { parseArgs } from 'node:util';
-import { BREACHES, EXEMPTIONS } from './check.js';
+import { BREACHES, type Exemption, EXEMPTIONS } from './check.js';
 import { judge, shrink } from './judge.js';
 import { KNOWN_PLAYS } from './known-plays.js';
 import { MESOS_FLOW } from './perform.js';
 import type { Play } from './play.js';
 import { randomPlay } from './random-play.js';
+import { mostPlaysWith } from './usual-exemptions.js';
 
 const { values: flags, positionals } = parseArgs({
   options: {
@@ -48,6 +49,10 @@ class Tally {
     this.found.get(name).seeds.push(seed);
   }
 
+  playsWith(name: string): number {
+    return new Set(this.found.get(name)?.seeds).size;
+  }
+
   print(title: string): void {
     for (const name of [...this.found.keys()].sort()) {
       const { text, seeds } = this.found.get(name);
@@ -58,6 +63,19 @@ class Tally {
       console.log(`  ${text}`);
     }
   }
+}
+
+/** The usual rates are those of all families together, under the default flow. */
+function areExemptionsUsual(exemptions: Tally, plays: number): boolean {
+  if (flags.mesos || flags.family !== undefined || flags['max-agents'] !== undefined) return true;
+
+  const reasons = Object.keys(EXEMPTIONS) as Exemption[];
+  const overused = reasons.filter((reason) => exemptions.playsWith(reason) > mostPlaysWith(reason, plays));
+  for (const reason of overused) {
+    const most = mostPlaysWith(reason, plays);
+    console.log(`exemption ${reason} is used in ${exemptions.playsWith(reason)} plays; at most ${most} may use it`);
+  }
+  return overused.length === 0;
 }
 
 function checkAll(from: number, to: number): boolean {
@@ -99,7 +117,7 @@ function checkAll(from: number, to: number): boolean {
   console.log(`${counts.stuck} of ${counts.working} clients with work have a job that never starts`);
   console.log(`${counts.lost} of ${counts.holderTasks} tasks of holders that heed rescinds are lost in races`);
   console.log(`${counts.passed} of ${counts.plays} plays keep the laws`);
-  return counts.plays > 0 && counts.passed === counts.plays;
+  return areExemptionsUsual(exemptions, counts.plays) && counts.plays > 0 && counts.passed === counts.plays;
 }
 
 function run(wanted: string): boolean {
