@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seedCount } from '../../seeds.js';
 import { judge } from './judge.js';
-import { KNOWN_PLAYS } from './known-plays.js';
-import { MESOS_FLOW } from './perform.js';
+import { CLUSTER, KNOWN_PLAYS, member } from './known-plays.js';
+import { Ledger } from './ledger.js';
+import { MESOS_FLOW, perform } from './perform.js';
 import { randomPlay } from './random-play.js';
 
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
@@ -36,3 +37,16 @@ test("a framework that revives after each task launches half of the tasks, but n
   });
   assert.ok(own > 0.45 && own < 0.55 && mesos < 0.45, `it has ${own}; under Mesos ${mesos}`);
 });
+
+for (const holdMs of [2000, 15_000, 60_000]) {
+  test(`beside endless work, a framework that answers after ${holdMs} ms launches over half as much as under Mesos`, () => {
+    const work = Array.from({ length: 40 }, (_, i) => [100, 10, 20_000 + ((i * 1237) % 9000)]);
+    const members = [member('plain', work, { subscribeAtMs: 3000, changes: { holdMs } }), member('ideal', work)];
+    const [own, mesos] = [undefined, MESOS_FLOW].map((flow) => {
+      const ledger = new Ledger({ ...CLUSTER, agents: 10, agentCpus: 1, taskMem: 1024, members });
+      perform(ledger, flow)(() => ledger.nowMs < 600_000);
+      return ledger.clients[0].launches.length;
+    });
+    assert.ok(2 * own > mesos, `${own} tasks; under Mesos ${mesos}`);
+  });
+}

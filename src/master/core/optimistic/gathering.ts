@@ -9,7 +9,13 @@
 import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
 import { NO_QUANTITIES } from '../../../resources/quantities.js';
-import { ATTEMPT_MS, EXCLUSIVE_MS, FIRST_GATHERING_BACKOFF_MS, MAX_GATHERING_BACKOFF_MS } from '../flow/constants.js';
+import {
+  ATTEMPT_MS,
+  EXCLUSIVE_MS,
+  FIRST_GATHERING_BACKOFF_MS,
+  MAX_GATHERING_BACKOFF_MS,
+  RESPONSE_MS,
+} from '../flow/constants.js';
 import { isRecent, mayHaveWork } from '../flow/has-work.js';
 import type { Recipient } from '../flow/records.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
@@ -140,7 +146,8 @@ function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: b
     return mayBeSlow && !isIdle ? Infinity : 0;
   }
 
-  const isSlow = quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
+  // `quickestMs` includes the way to the framework and back, so an answer after one minute measures a little more.
+  const isSlow = quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS + RESPONSE_MS;
   return isSlow && (mayBeSlow || offerHistory.latestTask !== null) ? quickestMs : 0;
 }
 
