@@ -152,7 +152,7 @@ bool Contention::doOthersWait() {
 /** The tasks that quota would allow if each request were the only one. */
 double Contention::tasksWithinQuota() const {
   const RoleTable& roles = tables_.roles;
-  const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny;
+  const bool isGoverned = stage_ == 2 && tables_.headroom.requiredAny;
   double sum = 0;
   for (const int32_t client : competitors_) {
     const size_t at = roles.index(roles.roles[roles.clients[client].role].topRole);
@@ -161,7 +161,7 @@ double Contention::tasksWithinQuota() const {
       for (const auto& [kind, amount] : request.entries) {
         if (tables_.forest.total(kind) <= 0) continue;
         tasks = std::min(tasks, (roles.limits[at + kind] - roles.consumed[at + kind]) / amount);
-        if (isGoverned) tasks = std::min(tasks, tables_.ledger.surplus(kind) / amount);
+        if (isGoverned) tasks = std::min(tasks, tables_.headroom.surplus(kind) / amount);
       }
       sum += std::max(0.0, std::floor(tasks));
     }
@@ -172,8 +172,8 @@ double Contention::tasksWithinQuota() const {
 /** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
 bool Contention::isQuotaContended() const {
   const RoleTable& roles = tables_.roles;
-  const QuotaLedger& ledger = tables_.ledger;
-  if (roles.limitedCount == 0 && !ledger.requiredAny) return false;
+  const QuotaHeadroom& headroom = tables_.headroom;
+  if (roles.limitedCount == 0 && !headroom.requiredAny) return false;
 
   const std::map<int, QuotaDemand> byTopRole = demandByTopRole();
   for (int k = 0; k < roles.kinds; k++) {
@@ -188,7 +188,7 @@ bool Contention::isQuotaContended() const {
       const double unmet = std::max(0.0, roles.guarantees[i] - roles.consumed[i]);
       beyondGuarantees += demand.tasks * size - std::min(unmet, demand.guaranteedTasks * size);
     }
-    if (ledger.requiredAny && beyondGuarantees > ledger.surplus(k)) return true;
+    if (headroom.requiredAny && beyondGuarantees > headroom.surplus(k)) return true;
   }
   return false;
 }

@@ -64,19 +64,19 @@ void Cycle::openCandidates(bool allAgents) {
 /** Opens agents for the changes since the last cycle. */
 void Cycle::reopen() {
   AgentTable& agents = tables_.agents;
-  QuotaLedger& ledger = tables_.ledger;
+  QuotaHeadroom& headroom = tables_.headroom;
   if (quotaMoved) {
-    ledger.begin();
-    if (ledger.hasRelaxed()) {
+    headroom.begin();
+    if (headroom.hasRelaxed()) {
       agents.openForSurplus();
-      ledger.forgetHeld();
+      headroom.forgetHeld();
     }
     quotaMoved = false;
   }
 
   if (relaxed || !options_.incremental) {
     agents.openAll();
-    ledger.forgetHeld();
+    headroom.forgetHeld();
     tables_.ready.clearFresh();
     relaxed = false;
   }
@@ -107,15 +107,15 @@ bool Cycle::isAnyNamedClosed() const {
 }
 
 void Cycle::runStages(double run) {
-  QuotaLedger& ledger = tables_.ledger;
-  ledger.begin();
+  QuotaHeadroom& headroom = tables_.headroom;
+  headroom.begin();
   hasReadDemands_ = false;
 
-  if (ledger.requiredAny) runStage(run, 1);
+  if (headroom.requiredAny) runStage(run, 1);
   runStage(run, 2);
-  ledger.end();
+  headroom.end();
   // Stage 2 may have met guarantees that `required` still counts, so check again.
-  quotaMoved = ledger.heldBack > 0;
+  quotaMoved = headroom.heldBack > 0;
 }
 
 /** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
@@ -180,7 +180,7 @@ bool Cycle::isPermuted() const {
 }
 
 bool Cycle::isOver(int stage) const {
-  return !tables_.ready.isAny || isFull() || (stage == 1 && !tables_.ledger.requiredAny);
+  return !tables_.ready.isAny || isFull() || (stage == 1 && !tables_.headroom.requiredAny);
 }
 
 /** Agents are visited in random order: without this, each visit would wait for memory. */
@@ -197,7 +197,7 @@ void Cycle::prefetchLater() const {
 /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
 bool Cycle::mayInterest(int agent, double run) const {
   const Agent& a = tables_.agents.agents[agent];
-  return a.grantedRun == run || (a.indivisible && (tables_.roles.limitedCount > 0 || tables_.ledger.requiredAny));
+  return a.grantedRun == run || (a.indivisible && (tables_.roles.limitedCount > 0 || tables_.headroom.requiredAny));
 }
 
 }  // namespace mete

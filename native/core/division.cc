@@ -22,7 +22,7 @@ void Division::book(int client, Offering& offering, const std::vector<double>& t
   Booking& booking = bookings_[client];
 
   offering.settle(agent_, topRoleOf(client), run, false);
-  tables_.ledger.recount();
+  tables_.headroom.recount();
   addToSorters(client, offering.allocated, 1);
 
   const std::span<TaskRequest> requests = tables_.demands.of(client);
@@ -35,8 +35,8 @@ void Division::book(int client, Offering& offering, const std::vector<double>& t
 void Division::rollBack() {
   RoleTable& roles = tables_.roles;
   tables_.agents.setAvailable(agent_, plain_.data(), lots_);
-  tables_.ledger.required = required_;
-  tables_.ledger.recount();
+  tables_.headroom.required = required_;
+  tables_.headroom.recount();
 
   // Backwards, because the earliest booking of a top-level role has its original consumption.
   for (auto client = booked_.rbegin(); client != booked_.rend(); ++client) {
@@ -58,7 +58,7 @@ void Division::save() {
   const AgentTable& agents = tables_.agents;
   plain_.assign(agents.plain(agent_), agents.plain(agent_) + agents.kinds);
   lots_ = agents.lots(agent_);
-  required_ = tables_.ledger.required;
+  required_ = tables_.headroom.required;
 }
 
 void Division::addBooking(int client) {

@@ -49,7 +49,7 @@ double Filling::run(const std::vector<int32_t>& competitors, double freeSlots, i
 void Filling::begin(const std::vector<int32_t>& competitors, int stage) {
   const RoleTable& roles = tables_.roles;
   for (int k = 0; k < roles.kinds; k++) {
-    surplus_[k] = tables_.ledger.requiredAny ? tables_.ledger.surplus(k) : std::numeric_limits<double>::infinity();
+    surplus_[k] = tables_.headroom.requiredAny ? tables_.headroom.surplus(k) : std::numeric_limits<double>::infinity();
   }
 
   members_.clear();

@@ -12,13 +12,13 @@ namespace {
 constexpr size_t FIRST_LOTS = 16;
 }
 
-Offering::Offering(RoleTable& roles, AgentTable& agents, QuotaLedger& ledger)
+Offering::Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom)
     : plain(roles.kinds, 0.0),
       lots(FIRST_LOTS, 0.0),
       allocated(roles.kinds, 0.0),
       roles_(roles),
       agents_(agents),
-      ledger_(ledger),
+      headroom_(headroom),
       kinds_(roles.kinds),
       guaranteedPlain_(roles.kinds, 0.0),
       guaranteedLots_(FIRST_LOTS, 0.0),
@@ -49,8 +49,8 @@ bool Offering::isPointless(int agent, int role) {
   const double* amounts = agents_.plain(agent);
   for (int k = 0; k < kinds_; k++) {
     if (amounts[k] <= 0 || roles_.limits[top + k] <= roles_.consumed[top + k]) continue;
-    if (!ledger_.requiredAny || ledger_.surplus(k) > 0) return false;
-    ledger_.holdBack(k);
+    if (!headroom_.requiredAny || headroom_.surplus(k) > 0) return false;
+    headroom_.holdBack(k);
   }
   return true;
 }
@@ -84,13 +84,13 @@ void Offering::readable(int agent, int can) {
   }
 }
 
-/** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: the ledger records each cut. */
+/** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: each cut is recorded. */
 void Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts,
                    bool isHeadroom) {
   for (int k = 0; k < kinds_; k++) {
     if (plainAmounts[k] > budget_[k]) {
       plainAmounts[k] = budget_[k];
-      if (isHeadroom) ledger_.holdBack(k);
+      if (isHeadroom) headroom_.holdBack(k);
     }
     budget_[k] -= plainAmounts[k];
   }
@@ -99,7 +99,7 @@ void Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std
     if (lotAmounts[l] <= 0 || !isQuotaLot(lot)) continue;
     if (lotAmounts[l] > budget_[lot.kind]) {
       lotAmounts[l] = (lot.flags & LotFlag::INDIVISIBLE) != 0 ? 0 : budget_[lot.kind];
-      if (isHeadroom) ledger_.holdBack(lot.kind);
+      if (isHeadroom) headroom_.holdBack(lot.kind);
     }
     budget_[lot.kind] -= lotAmounts[l];
   }
@@ -114,8 +114,8 @@ void Offering::budgetFromLimits(int top) {
 }
 
 void Offering::cutToHeadroom(const Lots& agentLots) {
-  if (!ledger_.requiredAny) return;
-  for (int k = 0; k < kinds_; k++) budget_[k] = ledger_.surplus(k);
+  if (!headroom_.requiredAny) return;
+  for (int k = 0; k < kinds_; k++) budget_[k] = headroom_.surplus(k);
   cut(agentLots, plain, lots, true);
 }
 
@@ -240,7 +240,7 @@ void Offering::settle(int agent, int top, double run, bool isWhole) {
   const size_t at = roles_.index(top);
   copyAmounts(allocated.data(), plain.data(), kinds_);
   addAmounts(roles_.consumed.data() + at, plain.data(), kinds_);
-  for (int k = 0; guaranteed_ && k < kinds_; k++) ledger_.meet(k, guaranteedPlain_[k]);
+  for (int k = 0; guaranteed_ && k < kinds_; k++) headroom_.meet(k, guaranteedPlain_[k]);
   const Lots& agentLots = agents_.lots(agent);
   for (size_t l = 0; l < agentLots.size(); l++) {
     if (lots[l] <= 0) continue;
@@ -252,7 +252,7 @@ void Offering::settle(int agent, int top, double run, bool isWhole) {
     if ((lot.flags & LotFlag::NON_SCALAR) == 0) allocated[lot.kind] += lots[l];
     if (!isQuotaLot(lot)) continue;
     roles_.consumed[at + lot.kind] += lots[l];
-    if (guaranteed_) ledger_.meet(lot.kind, guaranteedLots_[l]);
+    if (guaranteed_) headroom_.meet(lot.kind, guaranteedLots_[l]);
   }
   if (isWhole) {
     agents_.takeAll(agent);

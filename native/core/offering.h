@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "core/agent_table.h"
-#include "core/quota_ledger.h"
+#include "core/quota_headroom.h"
 #include "core/role_table.h"
 
 namespace mete {
 
 class Offering {
  public:
-  Offering(RoleTable& roles, AgentTable& agents, QuotaLedger& ledger);
+  Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom);
 
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   std::vector<double> plain;
@@ -82,7 +82,7 @@ class Offering {
 
   RoleTable& roles_;
   AgentTable& agents_;
-  QuotaLedger& ledger_;
+  QuotaHeadroom& headroom_;
   const int kinds_;
   /** Part of the offer that meets guarantees (stage 1). */
   std::vector<double> guaranteedPlain_;

@@ -36,7 +36,7 @@ bool Reach::mayServeGuarantee(int client) const {
 
 void Reach::findBounds(int role, int stage) {
   const RoleTable& roles = tables_.roles;
-  const QuotaLedger& ledger = tables_.ledger;
+  const QuotaHeadroom& headroom = tables_.headroom;
   const int top = roles.roles[role].topRole;
   for (int k = 0; k < roles.kinds; k++) {
     const size_t i = roles.index(top) + k;
@@ -46,9 +46,9 @@ void Reach::findBounds(int role, int stage) {
     if (roles.roles[top].hasLimits && left < most) most = left > 0 ? left : 0;
 
     const bool isGoverned = tables_.agents.isNonScalar[k] == 0;
-    const bool isCut = isGoverned && stage == 2 && ledger.requiredAny && ledger.surplus(k) < most;
+    const bool isCut = isGoverned && stage == 2 && headroom.requiredAny && headroom.surplus(k) < most;
     withinLimits_[k] = isGoverned ? most : std::numeric_limits<double>::infinity();
-    withinSurplus_[k] = isCut ? ledger.surplus(k) : withinLimits_[k];
+    withinSurplus_[k] = isCut ? headroom.surplus(k) : withinLimits_[k];
   }
 }
 
@@ -67,7 +67,7 @@ void Reach::addRequest(int client, const TaskRequest* request) {
   // If only headroom is in the way, the skipped agents must be opened when the surplus grows.
   if (!isEnough(withinLimits_, client, request)) return;
   for (int k = 0; k < tables_.roles.kinds; k++) {
-    if (withinSurplus_[k] < withinLimits_[k]) tables_.ledger.holdBack(k);
+    if (withinSurplus_[k] < withinLimits_[k]) tables_.headroom.holdBack(k);
   }
 }
 

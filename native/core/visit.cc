@@ -22,7 +22,7 @@ Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters&
       tables_(tables),
       options_(options),
       counters_(counters),
-      offering_(tables.roles, tables.agents, tables.ledger),
+      offering_(tables.roles, tables.agents, tables.headroom),
       taskCut_(options.kinds, tables.excluded),
       division_(tables) {}
 
@@ -70,7 +70,7 @@ bool Visit::isWorthOffering() {
 }
 
 METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
-  QuotaLedger& ledger = tables_.ledger;
+  QuotaHeadroom& headroom = tables_.headroom;
   agent_ = agent;
   remainder_++;
   anythingLeft_ = isWorthOffering();
@@ -78,9 +78,9 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
 
   counters_.visits++;
   const bool mayBeSpent = stage_ == 2 && options_.incremental;
-  if (mayBeSpent && ledger.isAllSpent(agent)) return;
+  if (mayBeSpent && headroom.isAllSpent(agent)) return;
 
-  const uint64_t heldBack = ledger.heldBack;
+  const uint64_t heldBack = headroom.heldBack;
   if (!isInVain(isClosed)) {
     if (contention.waiting.size() > 1 && contention.mustDivide(agent)) divide();
 
@@ -89,9 +89,9 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
     walk();
     if (cutMode_ == CutMode::PORTION) division_.end();
     cutMode_ = CutMode::ALL;
-    if (mayBeSpent && !isAnyRoleWalked_) ledger.noteSpent(agent);
+    if (mayBeSpent && !isAnyRoleWalked_) headroom.noteSpent(agent);
   }
-  if (stage_ == 1 && ledger.heldBack != heldBack) tables_.agents.heldInStage1.add(agent);
+  if (stage_ == 1 && headroom.heldBack != heldBack) tables_.agents.heldInStage1.add(agent);
 }
 
 void Visit::walk() {
@@ -148,7 +148,7 @@ METE_NOINLINE bool Visit::takesStep(int role, int client) {
 bool Visit::isInVain(bool isClosed) {
   if (hasGranted_ || !options_.incremental) return false;
 
-  const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny && !tables_.agents.agents[agent_].indivisible;
+  const bool isGoverned = stage_ == 2 && tables_.headroom.requiredAny && !tables_.agents.agents[agent_].indivisible;
   if (isGoverned && offering_.isWithheld(agent_, isAllStated ? leastNeeded.data() : nullptr)) return true;
   if (!isClosed || static_cast<double>(tables_.ready.fresh().size()) > FEW_FRESH * tables_.roles.clientCapacity())
     return false;
@@ -204,7 +204,7 @@ void Visit::visitRole(int role) {
     if (r.hasGuarantees && roles.isUnmet(role)) walkClients(role);
   } else if (cutMode_ == CutMode::STEP) {
     walkClients(role);
-  } else if (isUniform && !tables_.ledger.requiredAny && !roles.roles[r.topRole].hasLimits) {
+  } else if (isUniform && !tables_.headroom.requiredAny && !roles.roles[r.topRole].hasLimits) {
     walkClientsForWhole(role);
   } else if (!offering_.isPointless(agent_, role)) {
     walkClients(role);
@@ -417,7 +417,7 @@ void Visit::grantAll(int client) {
   anythingLeft_ = false;
 }
 
-/** Grants the shaped offer: removes it from the agent, and counts it in both sorters and the quota ledger. */
+/** Grants the shaped offer: removes it from the agent, and counts it in both sorters and quota. */
 METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
   const Client& c = tables_.roles.clients[client];
   const Role& role = tables_.roles.roles[c.role];
@@ -431,7 +431,7 @@ METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
   offering_.settle(agent_, role.topRole, run_, isWhole);
   count(client);
   if (stage_ == 1) {
-    tables_.ledger.recount();
+    tables_.headroom.recount();
     if (role.roleNode >= 0 && !tables_.roles.isUnmet(c.role)) unmetNodes_[role.roleNode] = 0;
   }
   for (size_t l = 0; l < lots.size(); l++) {

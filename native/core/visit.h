@@ -16,7 +16,7 @@
 #include "core/division.h"
 #include "core/grants.h"
 #include "core/offering.h"
-#include "core/quota_ledger.h"
+#include "core/quota_headroom.h"
 #include "core/ready_clients.h"
 #include "core/refusals.h"
 #include "core/role_table.h"
@@ -57,7 +57,7 @@ struct EngineTables {
         ready(forest, roles, demands),
         refusals(options.kinds, values),
         holds(forest),
-        ledger(roles, agents) {}
+        headroom(roles, agents) {}
 
   SorterForest forest;
   RoleTable roles;
@@ -67,7 +67,7 @@ struct EngineTables {
   ValueTable values;
   RefusalTable refusals;
   SharedHolds holds;
-  QuotaLedger ledger;
+  QuotaHeadroom headroom;
   GrantList grants;
   Exclusions excluded;
 };

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "core/grants.h"
-#include "core/quota_ledger.h"
+#include "core/quota_headroom.h"
 #include "core/refusals.h"
 #include "core/role_table.h"
 #include "core/shared_holds.h"
@@ -284,28 +284,28 @@ TEST(GrantList, WritesWholeAndPartialGrants) {
   EXPECT_EQ(grants.count(), 0U);
 }
 
-TEST(QuotaLedger, SurplusIsWhatNoGuaranteeNeeds) {
+TEST(QuotaHeadroom, SurplusIsWhatNoGuaranteeNeeds) {
   RoleTable roles(1);
   AgentTable agents(1);
-  QuotaLedger ledger(roles, agents);
+  QuotaHeadroom headroom(roles, agents);
   const double quota[] = {4, NO_LIMIT};
   roles.setRole(0, -1, -1, -1, 0);
   roles.setQuota(0, quota);
   agents.headroom[0] = 6;
-  ledger.begin();
-  EXPECT_TRUE(ledger.requiredAny);
-  EXPECT_EQ(ledger.surplus(0), 2);
-  ledger.holdBack(0);
-  ledger.end();
-  EXPECT_FALSE(ledger.hasRelaxed());
+  headroom.begin();
+  EXPECT_TRUE(headroom.requiredAny);
+  EXPECT_EQ(headroom.surplus(0), 2);
+  headroom.holdBack(0);
+  headroom.end();
+  EXPECT_FALSE(headroom.hasRelaxed());
   agents.headroom[0] = 7;
-  EXPECT_TRUE(ledger.hasRelaxed());
-  ledger.meet(0, 4);
-  ledger.recount();
-  EXPECT_FALSE(ledger.requiredAny);
-  EXPECT_TRUE(ledger.hasRelaxed());
+  EXPECT_TRUE(headroom.hasRelaxed());
+  headroom.meet(0, 4);
+  headroom.recount();
+  EXPECT_FALSE(headroom.requiredAny);
+  EXPECT_TRUE(headroom.hasRelaxed());
   agents.headroom[0] = -1;
-  EXPECT_EQ(ledger.surplus(0), 0);
+  EXPECT_EQ(headroom.surplus(0), 0);
 }
 
 }  // namespace

@@ -190,8 +190,8 @@ export class Contention {
 
   /** The tasks that quota would allow if each request were the only one. */
   private tasksWithinQuota(): number {
-    const { demands, forest, ledger, roles } = this.tables;
-    const isGoverned = this.stage === 2 && ledger.requiredAny;
+    const { demands, forest, headroom, roles } = this.tables;
+    const isGoverned = this.stage === 2 && headroom.requiredAny;
     let sum = 0;
     for (const client of this.competitors) {
       const at = roles.topRole[roles.clientRole[client]!]! * roles.kinds;
@@ -200,7 +200,7 @@ export class Contention {
         for (const { kind, amount } of entries) {
           if (forest.totals[kind]! <= 0) continue;
           tasks = Math.min(tasks, (roles.limits[at + kind]! - roles.consumed[at + kind]!) / amount);
-          if (isGoverned) tasks = Math.min(tasks, ledger.surplus(kind) / amount);
+          if (isGoverned) tasks = Math.min(tasks, headroom.surplus(kind) / amount);
         }
         sum += Math.max(0, Math.floor(tasks));
       }
@@ -210,8 +210,8 @@ export class Contention {
 
   /** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
   private isQuotaContended(): boolean {
-    const { agents, ledger, roles } = this.tables;
-    if (roles.limitedCount === 0 && !ledger.requiredAny) return false;
+    const { agents, headroom, roles } = this.tables;
+    if (roles.limitedCount === 0 && !headroom.requiredAny) return false;
 
     const byTopRole = this.demandByTopRole();
     for (let k = 0; k < roles.kinds; k++) {
@@ -226,7 +226,7 @@ export class Contention {
         const unmet = Math.max(0, roles.guarantees[i]! - roles.consumed[i]!);
         beyondGuarantees += tasks * size - Math.min(unmet, guaranteedTasks * size);
       }
-      if (ledger.requiredAny && beyondGuarantees > ledger.surplus(k)) return true;
+      if (headroom.requiredAny && beyondGuarantees > headroom.surplus(k)) return true;
     }
     return false;
   }

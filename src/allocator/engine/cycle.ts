@@ -75,19 +75,19 @@ export class Cycle {
 
   /** Opens agents for the changes since the last cycle. */
   private reopen(): void {
-    const { agents, ledger, ready } = this.tables;
+    const { agents, headroom, ready } = this.tables;
     if (this.quotaMoved) {
-      ledger.begin();
-      if (ledger.hasRelaxed()) {
+      headroom.begin();
+      if (headroom.hasRelaxed()) {
         agents.openForSurplus();
-        ledger.forgetHeld();
+        headroom.forgetHeld();
       }
       this.quotaMoved = false;
     }
 
     if (this.relaxed || !this.options.incremental) {
       agents.openAll();
-      ledger.forgetHeld();
+      headroom.forgetHeld();
       ready.clearFresh();
       this.relaxed = false;
     }
@@ -114,15 +114,15 @@ export class Cycle {
   }
 
   private runStages(run: number): void {
-    const { ledger } = this.tables;
-    ledger.begin();
+    const { headroom } = this.tables;
+    headroom.begin();
     this.hasReadDemands = false;
 
-    if (ledger.requiredAny) this.runStage(run, 1);
+    if (headroom.requiredAny) this.runStage(run, 1);
     this.runStage(run, 2);
-    ledger.end();
+    headroom.end();
     // Stage 2 may have met guarantees that `required` still counts, so check again.
-    this.quotaMoved = ledger.heldBack > 0;
+    this.quotaMoved = headroom.heldBack > 0;
   }
 
   /** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
@@ -184,7 +184,7 @@ export class Cycle {
   }
 
   private isOver(stage: number): boolean {
-    return !this.tables.ready.isAny || this.isFull() || (stage === 1 && !this.tables.ledger.requiredAny);
+    return !this.tables.ready.isAny || this.isFull() || (stage === 1 && !this.tables.headroom.requiredAny);
   }
 
   private isFull(): boolean {
@@ -193,8 +193,8 @@ export class Cycle {
 
   /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
   private mayInterest(agent: number, run: number): boolean {
-    const { agents, roles, ledger } = this.tables;
+    const { agents, roles, headroom } = this.tables;
     if (agents.grantedRun[agent] === run) return true;
-    return agents.indivisible[agent] === 1 && (roles.limitedCount > 0 || ledger.requiredAny);
+    return agents.indivisible[agent] === 1 && (roles.limitedCount > 0 || headroom.requiredAny);
   }
 }

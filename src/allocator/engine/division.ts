@@ -64,12 +64,12 @@ export class Division {
 
   /** Books the shaped offer, which has `tasks` for each request of the client. */
   book(client: number, offering: Offering, tasks: Float64Array, run: number): void {
-    const { demands, ledger, roles } = this.tables;
+    const { demands, headroom, roles } = this.tables;
     if (this.steps === 0) this.save();
     const booking = this.hasPortion(client) ? this.bookings.get(client)! : this.addBooking(client);
 
     offering.settle(this.agent, this.topRoleOf(client), run, false);
-    ledger.recount();
+    headroom.recount();
     this.addToSorters(client, offering.allocated, 1);
 
     const requests = demands.of(client);
@@ -81,10 +81,10 @@ export class Division {
 
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
   rollBack(): void {
-    const { agents, ledger, roles } = this.tables;
+    const { agents, headroom, roles } = this.tables;
     agents.setAvailable(this.agent, this.plain, 0, this.lots);
-    ledger.required.set(this.required);
-    ledger.recount();
+    headroom.required.set(this.required);
+    headroom.recount();
 
     // Backwards, because the earliest booking of a top-level role has its original consumption.
     for (const client of this.booked.toReversed()) {
@@ -104,10 +104,10 @@ export class Division {
   }
 
   private save(): void {
-    const { agents, ledger } = this.tables;
+    const { agents, headroom } = this.tables;
     for (let k = 0; k < agents.kinds; k++) this.plain[k] = agents.plain[this.agent * agents.kinds + k]!;
     this.lots = agents.lots[this.agent]!.map(copyOfLot);
-    this.required.set(ledger.required);
+    this.required.set(headroom.required);
   }
 
   private addBooking(client: number): Booking {

@@ -86,8 +86,8 @@ export class Filling {
   }
 
   private begin(competitors: readonly number[], stage: number): void {
-    const { ledger, roles } = this.tables;
-    for (let k = 0; k < roles.kinds; k++) this.surplus[k] = ledger.requiredAny ? ledger.surplus(k) : Infinity;
+    const { headroom, roles } = this.tables;
+    for (let k = 0; k < roles.kinds; k++) this.surplus[k] = headroom.requiredAny ? headroom.surplus(k) : Infinity;
 
     this.members.clear();
     this.quotas.clear();

@@ -7,13 +7,13 @@
  */
 import { isQuotaLot, type AgentTable, type EngineLot } from './agent-table.js';
 import { LOT_BARS, LotFlag } from './opcodes.js';
-import type { QuotaLedger } from './quota-ledger.js';
+import type { QuotaHeadroom } from './quota-headroom.js';
 import type { RoleTable } from './role-table.js';
 
 export class Offering {
   private readonly roles: RoleTable;
   private readonly agents: AgentTable;
-  private readonly ledger: QuotaLedger;
+  private readonly headroom: QuotaHeadroom;
   private readonly kinds: number;
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   readonly plain: Float64Array;
@@ -29,10 +29,10 @@ export class Offering {
   private readonly sums: Float64Array;
   private readonly governed: Float64Array;
 
-  constructor(tables: { roles: RoleTable; agents: AgentTable; ledger: QuotaLedger }) {
+  constructor(tables: { roles: RoleTable; agents: AgentTable; headroom: QuotaHeadroom }) {
     this.roles = tables.roles;
     this.agents = tables.agents;
-    this.ledger = tables.ledger;
+    this.headroom = tables.headroom;
     this.kinds = tables.roles.kinds;
     this.plain = new Float64Array(this.kinds);
     this.guaranteedPlain = new Float64Array(this.kinds);
@@ -67,8 +67,8 @@ export class Offering {
     const { limits, consumed } = this.roles;
     for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
       if (this.agents.plain[i]! <= 0 || limits[top + k]! <= consumed[top + k]!) continue;
-      if (!this.ledger.requiredAny || this.ledger.surplus(k) > 0) return false;
-      this.ledger.holdBack(k);
+      if (!this.headroom.requiredAny || this.headroom.surplus(k) > 0) return false;
+      this.headroom.holdBack(k);
     }
     return true;
   }
@@ -102,13 +102,13 @@ export class Offering {
     }
   }
 
-  /** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: the ledger records each cut. */
+  /** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: each cut is recorded. */
   private cut(agentLots: readonly EngineLot[], plain: Float64Array, lots: Float64Array, isHeadroom = false): void {
     const { budget } = this;
     for (let k = 0; k < this.kinds; k++) {
       if (plain[k]! > budget[k]!) {
         plain[k] = budget[k]!;
-        if (isHeadroom) this.ledger.holdBack(k);
+        if (isHeadroom) this.headroom.holdBack(k);
       }
       budget[k]! -= plain[k]!;
     }
@@ -117,7 +117,7 @@ export class Offering {
       if (lots[l]! <= 0 || !isQuotaLot(lot)) continue;
       if (lots[l]! > budget[lot.kind]!) {
         lots[l] = (lot.flags & LotFlag.INDIVISIBLE) !== 0 ? 0 : budget[lot.kind]!;
-        if (isHeadroom) this.ledger.holdBack(lot.kind);
+        if (isHeadroom) this.headroom.holdBack(lot.kind);
       }
       budget[lot.kind]! -= lots[l]!;
     }
@@ -132,8 +132,8 @@ export class Offering {
   }
 
   private cutToHeadroom(lots: readonly EngineLot[]): void {
-    if (!this.ledger.requiredAny) return;
-    for (let k = 0; k < this.kinds; k++) this.budget[k] = this.ledger.surplus(k);
+    if (!this.headroom.requiredAny) return;
+    for (let k = 0; k < this.kinds; k++) this.budget[k] = this.headroom.surplus(k);
     this.cut(lots, this.plain, this.lots, true);
   }
 
@@ -270,7 +270,7 @@ export class Offering {
     for (let k = 0, c = top * kinds; k < kinds; k++, c++) {
       allocated[k] = this.plain[k]!;
       roles.consumed[c]! += this.plain[k]!;
-      if (this.guaranteed) this.ledger.meet(k, this.guaranteedPlain[k]!);
+      if (this.guaranteed) this.headroom.meet(k, this.guaranteedPlain[k]!);
     }
     const lots = agents.lots[agent]!;
     for (let l = 0; l < lots.length; l++) {
@@ -284,7 +284,7 @@ export class Offering {
       if ((lot.flags & LotFlag.NON_SCALAR) === 0) allocated[lot.kind]! += amount;
       if (!isQuotaLot(lot)) continue;
       roles.consumed[top * kinds + lot.kind]! += amount;
-      if (this.guaranteed) this.ledger.meet(lot.kind, this.guaranteedLots[l]!);
+      if (this.guaranteed) this.headroom.meet(lot.kind, this.guaranteedLots[l]!);
     }
     if (isWhole) agents.takeAll(agent);
     else agents.take(agent, this.plain, this.lots);

@@ -55,7 +55,7 @@ export class Reach {
   }
 
   private findBounds(role: number, stage: number): void {
-    const { agents, ledger, roles } = this.tables;
+    const { agents, headroom, roles } = this.tables;
     const top = roles.topRole[role]!;
     for (let k = 0, i = top * roles.kinds; k < roles.kinds; k++, i++) {
       const limit = stage === 1 && roles.guarantees[i]! > roles.limits[i]! ? roles.guarantees[i]! : roles.limits[i]!;
@@ -64,15 +64,15 @@ export class Reach {
       if (roles.hasLimits[top] === 1 && left < most) most = left > 0 ? left : 0;
 
       const isGoverned = agents.isNonScalar[k] === 0;
-      const isCut = isGoverned && stage === 2 && ledger.requiredAny && ledger.surplus(k) < most;
+      const isCut = isGoverned && stage === 2 && headroom.requiredAny && headroom.surplus(k) < most;
       this.withinLimits[k] = isGoverned ? most : Infinity;
-      this.withinSurplus[k] = isCut ? ledger.surplus(k) : this.withinLimits[k]!;
+      this.withinSurplus[k] = isCut ? headroom.surplus(k) : this.withinLimits[k]!;
     }
   }
 
   /** `request` is null for a client that states no demand. */
   private addRequest(client: number, request: EngineRequest | null): void {
-    const { agents, ledger, roles } = this.tables;
+    const { agents, headroom, roles } = this.tables;
     const { withinLimits, withinSurplus } = this;
     if (this.isEnough(withinSurplus, client, request)) {
       const own = request?.constraint ?? -1;
@@ -86,7 +86,7 @@ export class Reach {
 
     // If only headroom is in the way, the skipped agents must be opened when the surplus grows.
     if (!this.isEnough(withinLimits, client, request)) return;
-    for (let k = 0; k < roles.kinds; k++) if (withinSurplus[k]! < withinLimits[k]!) ledger.holdBack(k);
+    for (let k = 0; k < roles.kinds; k++) if (withinSurplus[k]! < withinLimits[k]!) headroom.holdBack(k);
   }
 
   private isEnough(amounts: Float64Array, client: number, request: EngineRequest | null): boolean {

@@ -3,7 +3,7 @@ import type { AgentSet } from './agent-set.js';
 import type { AgentTable } from './agent-table.js';
 import type { DemandTable } from './demand.js';
 import type { GrantList } from './grants.js';
-import type { QuotaLedger } from './quota-ledger.js';
+import type { QuotaHeadroom } from './quota-headroom.js';
 import type { ReadyClients } from './ready-clients.js';
 import type { RefusalTable } from './refusals.js';
 import type { RoleTable } from './role-table.js';
@@ -20,7 +20,7 @@ export interface EngineTables {
   readonly refusals: RefusalTable;
   readonly values: ValueTable;
   readonly holds: SharedHolds;
-  readonly ledger: QuotaLedger;
+  readonly headroom: QuotaHeadroom;
   readonly grants: GrantList;
   /** For each constraint, the agents that it excludes. */
   readonly excluded: AgentSet[];

@@ -15,7 +15,7 @@ import {
 import { GrantList } from './grants.js';
 import { Interpreter } from './interpreter.js';
 import { KeyedForest } from './keyed-forest.js';
-import { QuotaLedger } from './quota-ledger.js';
+import { QuotaHeadroom } from './quota-headroom.js';
 import { ReadyClients } from './ready-clients.js';
 import { RefusalTable } from './refusals.js';
 import { RoleTable } from './role-table.js';
@@ -56,7 +56,7 @@ export class TypeScriptEngine implements AllocationEngine {
       ready: new ReadyClients(forest, roles, demands),
       refusals: new RefusalTable(options.kinds, values),
       holds: new SharedHolds(forest),
-      ledger: new QuotaLedger(roles, agents),
+      headroom: new QuotaHeadroom(roles, agents),
       grants: new GrantList(),
       excluded: [],
     };

@@ -110,7 +110,7 @@ export class Visit {
 
   /** Visits one agent; grants go to the grant list. `isClosed`: only fresh clients can get something. */
   visit(agent: number, isClosed: boolean): void {
-    const { agents, forest, ledger } = this.tables;
+    const { agents, forest, headroom } = this.tables;
     this.agent = agent;
     this.remainder++;
     this.anythingLeft = this.isWorthOffering();
@@ -118,9 +118,9 @@ export class Visit {
 
     this.counters.visits++;
     const mayBeSpent = this.stage === 2 && this.options.incremental;
-    if (mayBeSpent && ledger.isAllSpent(agent)) return;
+    if (mayBeSpent && headroom.isAllSpent(agent)) return;
 
-    const { heldBack } = ledger;
+    const { heldBack } = headroom;
     if (!this.isInVain(isClosed)) {
       if (this.contention.waiting.length > 1 && this.contention.mustDivide(agent)) this.divide();
 
@@ -129,9 +129,9 @@ export class Visit {
       this.walk();
       if (this.cutMode === 'portion') this.division.end();
       this.cutMode = 'all';
-      if (mayBeSpent && !this.isAnyRoleWalked) ledger.noteSpent(agent);
+      if (mayBeSpent && !this.isAnyRoleWalked) headroom.noteSpent(agent);
     }
-    if (this.stage === 1 && ledger.heldBack !== heldBack) agents.heldInStage1.add(agent);
+    if (this.stage === 1 && headroom.heldBack !== heldBack) agents.heldInStage1.add(agent);
   }
 
   private walk(): void {
@@ -188,9 +188,9 @@ export class Visit {
   private isInVain(isClosed: boolean): boolean {
     if (this.hasGranted || !this.options.incremental) return false;
 
-    const { agents, ledger, ready, roles } = this.tables;
+    const { agents, headroom, ready, roles } = this.tables;
     const { agent } = this;
-    const isGoverned = this.stage === 2 && ledger.requiredAny && agents.indivisible[agent] === 0;
+    const isGoverned = this.stage === 2 && headroom.requiredAny && agents.indivisible[agent] === 0;
     if (isGoverned && this.offering.isWithheld(agent, this.isAllStated ? this.leastNeeded : null)) return true;
     if (!isClosed || ready.fresh.length > FEW_FRESH * roles.clientCapacity) return false;
 
@@ -233,12 +233,16 @@ export class Visit {
 
   protected visitRole(role: number): void {
     if (role < 0) return;
-    const { roles, agents, ledger } = this.tables;
+    const { roles, agents, headroom } = this.tables;
     if (this.stage === 1) {
       if (roles.hasGuarantees[role] === 1 && roles.isUnmet(role)) this.walkClients(role);
     } else if (this.cutMode === 'step') {
       this.walkClients(role);
-    } else if (agents.uniform[this.agent] === 1 && !ledger.requiredAny && roles.hasLimits[roles.topRole[role]!] === 0) {
+    } else if (
+      agents.uniform[this.agent] === 1 &&
+      !headroom.requiredAny &&
+      roles.hasLimits[roles.topRole[role]!] === 0
+    ) {
       this.walkClientsForWhole(role);
     } else if (!this.offering.isPointless(this.agent, role)) {
       this.walkClients(role);
@@ -452,9 +456,9 @@ export class Visit {
     this.anythingLeft = false;
   }
 
-  /** Grants the shaped offer: removes it from the agent, and counts it in both sorters and the quota ledger. */
+  /** Grants the shaped offer: removes it from the agent, and counts it in both sorters and quota. */
   private grant(client: number): void {
-    const { roles, agents, holds, ledger, grants } = this.tables;
+    const { roles, agents, holds, headroom, grants } = this.tables;
     const { agent, offering } = this;
     const role = roles.clientRole[client]!;
     const clientNode = roles.clientNode[client]!;
@@ -466,7 +470,7 @@ export class Visit {
     offering.settle(agent, roles.topRole[role]!, this.run, isWhole);
     this.count(client);
     if (this.stage === 1) {
-      ledger.recount();
+      headroom.recount();
       if (roleNode >= 0 && !roles.isUnmet(role)) this.unmetNodes[roleNode] = 0;
     }
     for (let l = 0; l < lots.length; l++) {

@@ -1,6 +1,6 @@
 /**
  * Headroom during a cycle: the free resources required to meet all unmet guarantees, and the surplus above them. Twin
- * of src/allocator/engine/quota-ledger.ts.
+ * of src/allocator/engine/quota-headroom.ts.
  */
 #pragma once
 
@@ -13,9 +13,9 @@
 
 namespace mete {
 
-class QuotaLedger {
+class QuotaHeadroom {
  public:
-  QuotaLedger(const RoleTable& roles, const AgentTable& agents)
+  QuotaHeadroom(const RoleTable& roles, const AgentTable& agents)
       : required(roles.kinds, 0.0),
         roles_(roles),
         agents_(agents),

@@ -1,11 +1,11 @@
 /**
  * Headroom during a cycle: the free resources required to meet all unmet guarantees, and the surplus above them. Twin
- * of native/core/quota_ledger.
+ * of native/core/quota_headroom.
  */
 import type { AgentTable } from './agent-table.js';
 import type { RoleTable } from './role-table.js';
 
-export class QuotaLedger {
+export class QuotaHeadroom {
   /** Sum of unmet guarantees. */
   readonly required: Float64Array;
   /** Whether anything is required; if not, headroom has no effect. */
