@@ -44,43 +44,61 @@ napi_value copyAll(const Call& call, const Buffer<T>& buffer, std::span<const T>
   return call.result(static_cast<double>(list.size()));
 }
 
-/** apply(ops: Float64Array, length) */
+/** apply(ops: Float64Array, length): returns the length of the output, which replaces the program if it fits. */
 napi_value apply(const Call& call, Slot& slot) {
   const Buffer<double> ops = call.doubles(0);
   const double length = call.number(1, "length");
   const bool fits = length >= 0 && length <= static_cast<double>(ops.length);
   slot.program.assign(ops.data, ops.data + (fits ? static_cast<size_t>(length) : 0));
   slot.engine->apply(slot.program.data(), ops.length, length);
-  return nullptr;
+
+  const std::span<const double> output = slot.engine->output();
+  if (output.size() <= ops.length) copyTo(ops, output.data(), output.size());
+  return call.result(static_cast<double>(output.size()));
 }
 
-/** Copies the grants of the last cycle; returns their number, or -1 - number if they do not fit. */
-napi_value copyGrants(const Call& call, size_t at, const GrantList& list) {
-  const double count = static_cast<double>(list.count());
-  if (list.records.empty()) return call.result(count);
-  const Buffer<int32_t> records = call.integers(at);
-  const Buffer<double> amounts = call.doubles(at + 1);
-  if (list.records.size() > records.length || list.amounts.size() > amounts.length) return call.result(-1 - count);
-  copyTo(records, list.records.data(), list.records.size());
-  copyTo(amounts, list.amounts.data(), list.amounts.size());
-  return call.result(count);
+void copyGrants(const Buffer<int32_t>& buffer, const GrantList& list) {
+  if (list.count() > 0) std::memcpy(buffer.data, list.records.data(), list.count() * sizeof(Grant));
 }
 
-/** cycle(run, allAgents, grants: Int32Array, amounts: Float64Array) */
+/**
+ * cycle(run, allAgents, grants: Int32Array, output: Float64Array): returns the number of grants, or -1 - number if they
+ * do not fit.
+ */
 napi_value cycle(const Call& call, Slot& slot) {
   const double run = call.number(0, "run");
   const bool allAgents = call.boolean(1, "allAgents");
-  return copyGrants(call, 2, slot.engine->cycle(run, allAgents));
+  const GrantList& list = slot.engine->cycle(run, allAgents);
+  const double count = static_cast<double>(list.count());
+  if (list.count() == 0) return call.result(count);
+
+  const Buffer<int32_t> grants = call.integers(2);
+  const Buffer<double> numbers = call.doubles(3);
+  const std::span<const double> output = slot.engine->output();
+  if (list.count() * GRANT_STRIDE > grants.length || output.size() > numbers.length) return call.result(-1 - count);
+
+  copyGrants(grants, list);
+  copyTo(numbers, output.data(), output.size());
+  return call.result(count);
 }
 
-/** fetch(grants: Int32Array, amounts: Float64Array): the grants of the last cycle, as `cycle` returned them. */
-napi_value fetch(const Call& call, Slot& slot) {
-  return copyGrants(call, 0, slot.engine->grants());
+/** fetchGrants(grants: Int32Array) */
+napi_value fetchGrants(const Call& call, Slot& slot) {
+  const GrantList& list = slot.engine->grants();
+  const Buffer<int32_t> grants = call.integers(0);
+  mustFit(list.count() * GRANT_STRIDE, grants.length);
+  copyGrants(grants, list);
+  return call.result(static_cast<double>(list.count()));
 }
 
-/** amountCount(): how many amounts the grants of the last cycle have. */
-napi_value amountCount(const Call& call, Slot& slot) {
-  return call.result(static_cast<double>(slot.engine->grants().amounts.size()));
+/** fetchOutput(out: Float64Array) */
+napi_value fetchOutput(const Call& call, Slot& slot) {
+  return copyAll(call, call.doubles(0), slot.engine->output());
+}
+
+/** outputLength() */
+napi_value outputLength(const Call& call, Slot& slot) {
+  return call.result(static_cast<double>(slot.engine->output().size()));
 }
 
 /** sort(root, out: Int32Array) */
@@ -173,11 +191,17 @@ struct Entry {
 };
 
 constexpr Entry METHODS[] = {
-    {"apply", guarded<apply>},       {"cycle", guarded<cycle>},
-    {"fetch", guarded<fetch>},       {"amountCount", guarded<amountCount>},
-    {"sort", guarded<sort>},         {"shuffle", guarded<shuffle>},
-    {"readNode", guarded<readNode>}, {"readQuota", guarded<readQuota>},
-    {"counters", guarded<counters>}, {"close", close},
+    {"apply", guarded<apply>},
+    {"cycle", guarded<cycle>},
+    {"fetchGrants", guarded<fetchGrants>},
+    {"fetchOutput", guarded<fetchOutput>},
+    {"outputLength", guarded<outputLength>},
+    {"sort", guarded<sort>},
+    {"shuffle", guarded<shuffle>},
+    {"readNode", guarded<readNode>},
+    {"readQuota", guarded<readQuota>},
+    {"counters", guarded<counters>},
+    {"close", close},
 };
 
 /** Adds a function that shares ownership of the slot; false if the environment is shutting down. */

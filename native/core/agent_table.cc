@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "core/inlining.h"
+
 namespace mete {
 
 namespace {
@@ -35,16 +37,12 @@ void AgentTable::reserve(int agent) {
 void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars) {
   reserve(agent);
   Agent& a = agents[agent];
-  const bool keepsRank = a.known && a.ordinal == ordinal && ((a.bars ^ bars) & GPU_BAR) == 0;
-  if (a.known && !keepsRank) ranks[groupOf(agent)].remove(agent);
+  const bool isKnown = all.has(agent);
+  const bool keepsRank = isKnown && a.ordinal == ordinal && ((a.bars ^ bars) & GPU_BAR) == 0;
+  if (isKnown && !keepsRank) ranks[groupOf(agent)].remove(agent);
 
-  if (!a.known) {
-    a.known = true;
-    a.uniform = true;
+  if (!isKnown) {
     a.grantedRun = 0;
-    a.indivisible = false;
-    a.hasScalarLots = false;
-    a.taken = false;
     all.add(agent);
   }
   a.ordinal = ordinal;
@@ -56,109 +54,123 @@ void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars)
 }
 
 void AgentTable::removeAgent(int agent) {
-  if (!agents[agent].taken) countHeadroom(agent, -1);
-  agents[agent].known = false;
-  agents[agent].lots = nullptr;
-  std::fill_n(plain(agent), kinds, 0.0);
-  for (std::vector<double>& column : free_) column[agent] = 0;
-
   ranks[groupOf(agent)].remove(agent);
-  for (AgentSet* set : {&all, &heldInStage1, &special}) set->remove(agent);
-  unstock(agent);
+  all.remove(agent);
+  heldInStage1.remove(agent);
 }
 
-void AgentTable::setUniform(int agent, bool isUniform) {
-  agents[agent].uniform = isUniform;
-  if (isUniform) {
+void AgentTable::replace(int agent, Value value) {
+  Agent& a = agents[agent];
+  const Value before = a.value;
+  if (!a.taken) countHeadroom(agent, -1);
+
+  a.value = value;
+  a.taken = false;
+  if (value != before) readAmounts(agent);
+  values_.drop(before);
+  countHeadroom(agent, 1);
+}
+
+/** Derives the agent's amounts and flags from its value. */
+METE_NOINLINE METE_FLATTEN void AgentTable::readAmounts(int agent) {
+  Agent& a = agents[agent];
+  clearAmounts(plain(agent), kinds);
+  for (std::vector<double>& column : free_) column[agent] = 0;
+  a.indivisible = a.hasScalarLots = false;
+
+  int anyFlags = 0;
+  for (const double *lot = values_.begin(a.value), *end = values_.end(a.value); lot < end; lot = lotEnd(lot)) {
+    const int kind = values_.descriptors[*lot].kind;
+    const int flags = values_.descriptors[*lot].flags;
+    const double amount = amountOf(lot);
+    free(kind, agent) += amount;
+    anyFlags |= flags;
+
+    if (flags == 0) {
+      addToAmount(plain(agent), kinds, kind, amount);
+    } else if ((flags & LotFlag::NON_SCALAR) == 0) {
+      a.hasScalarLots = true;
+    } else {
+      isNonScalar[kind] = 1;
+    }
+    if ((flags & (OUTSIDE_QUOTA | LotFlag::INDIVISIBLE)) == LotFlag::INDIVISIBLE) a.indivisible = true;
+  }
+
+  a.lotFlags = static_cast<uint8_t>(anyFlags);
+  if (isUniform(agent)) {
     special.remove(agent);
   } else {
     special.add(agent);
   }
+  if (agent == unpackedAgent_) unpackedAgent_ = NO_AGENT;
 }
 
-void AgentTable::countLotsInHeadroom(int agent, double sign) {
-  for (const EngineLot& lot : lots(agent)) {
-    if (isQuotaLot(lot)) headroom[lot.kind] += sign * lot.amount;
+/** What a packed lot counts in its kind: thousandths, or 1000 for each item. A shared lot counts once. */
+double AgentTable::amountOf(const double* lot) const {
+  const Descriptor& descriptor = values_.descriptors[*lot];
+  if ((descriptor.flags & LotFlag::NON_SCALAR) != 0) return 1000 * countItems(lot);
+  return (descriptor.flags & LotFlag::SHARED) == 0 ? descriptor.unit * lot[1] : descriptor.unit;
+}
+
+METE_NOINLINE void AgentTable::countLotsInHeadroom(int agent, double sign) {
+  const Value value = agents[agent].value;
+  for (const double *lot = values_.begin(value), *end = values_.end(value); lot < end; lot = lotEnd(lot)) {
+    const Descriptor& descriptor = values_.descriptors[*lot];
+    if (descriptor.flags != 0 && (descriptor.flags & OUTSIDE_QUOTA) == 0)
+      headroom[descriptor.kind] += sign * amountOf(lot);
   }
 }
 
-Lots& AgentTable::ownLots(int agent) {
-  std::shared_ptr<Lots>& list = agents[agent].lots;
-  if (list.use_count() != 1) list = std::make_shared<Lots>(lots(agent));
-  return *list;
-}
+METE_NOINLINE void AgentTable::unpack(int agent) const {
+  const Value value = agents[agent].value;
+  unpackedAgent_ = agent;
+  unpacked_.clear();
+  if (!hasLots(agent)) return;
 
-void AgentTable::setAvailable(int agent, const double* vector, const Lots& newLots) {
-  if (!agents[agent].taken) countHeadroom(agent, -1);
-  copyAmounts(plain(agent), vector, kinds);
-  for (int k = 0; k < kinds; k++) free(k, agent) = vector[k];
-  Agent& a = agents[agent];
-  if (newLots.empty()) {
-    a.lots = nullptr;
-  } else if (a.lots.use_count() == 1) {
-    *a.lots = newLots;
-  } else {
-    a.lots = std::make_shared<Lots>(newLots);
-  }
-  int flags = 0;
-  a.indivisible = false;
-  a.hasScalarLots = false;
-  a.taken = false;
-  for (const EngineLot& lot : newLots) {
-    free(lot.kind, agent) += lot.amount;
-    flags |= lot.flags;
-    if ((lot.flags & LotFlag::NON_SCALAR) == 0) {
-      a.hasScalarLots = true;
-    } else {
-      isNonScalar[lot.kind] = 1;
+  for (const double *lot = values_.begin(value), *end = values_.end(value); lot < end; lot = lotEnd(lot)) {
+    const auto [unit, identity, kind, role, flags] = values_.descriptors[*lot];
+    const double pieces = flags == 0 ? 0 : piecesOf(flags, lot[1]);
+    for (double count = 0; count < pieces; count++) {
+      unpacked_.push_back({amountOf(lot) / pieces, identity, kind, role, flags});
     }
-    if (!isQuotaLot(lot)) continue;
-    if ((lot.flags & LotFlag::INDIVISIBLE) != 0) a.indivisible = true;
   }
-  setUniform(agent, (flags & NOT_UNIFORM) == 0);
-  countHeadroom(agent, 1);
-  restock(agent);
 }
 
-void AgentTable::copyAvailable(int from, int agent) {
-  Agent& a = agents[agent];
-  if (!a.taken) countHeadroom(agent, -1);
-  if (agent != from) copyAmounts(plain(agent), plain(from), kinds);
-  for (int k = 0; k < kinds; k++) free(k, agent) = plain(from)[k];
-  for (const EngineLot& lot : lots(from)) free(lot.kind, agent) += lot.amount;
-  const Agent& source = agents[from];
-  a.lots = source.lots;
-  setUniform(agent, source.uniform);
-  a.indivisible = source.indivisible;
-  a.hasScalarLots = source.hasScalarLots;
-  a.taken = false;
-  countHeadroom(agent, 1);
-  restock(agent);
-}
-
-void AgentTable::take(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts) {
+void AgentTable::takeInDryRun(int agent, const std::vector<double>& plainAmounts,
+                              const std::vector<double>& lotAmounts) {
+  bool isAnyLeft = false;
   double* amounts = plain(agent);
   for (int k = 0; k < kinds; k++) {
     amounts[k] -= plainAmounts[k];
     free(k, agent) -= plainAmounts[k];
     headroom[k] -= plainAmounts[k];
+    if (amounts[k] > 0) isAnyLeft = true;
   }
+
   for (size_t l = 0; l < lots(agent).size(); l++) {
-    if (lotAmounts[l] <= 0 || (lots(agent)[l].flags & LotFlag::SHARED) != 0) continue;
-    EngineLot& lot = ownLots(agent)[l];
+    EngineLot& lot = unpacked_[l];
     lot.amount -= lotAmounts[l];
     free(lot.kind, agent) -= lotAmounts[l];
     if (isQuotaLot(lot)) headroom[lot.kind] -= lotAmounts[l];
+    if (lot.amount > 0) isAnyLeft = true;
   }
-  if (!hasAnything(agent)) unstock(agent);
+  if (!isAnyLeft) agents[agent].taken = true;
 }
 
-void AgentTable::sumLots(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
+void AgentTable::endDryRun(int agent, const std::vector<double>& before) {
+  agents[agent].taken = false;
+  readAmounts(agent);
+  headroom = before;
+}
+
+double AgentTable::amountWithout(int agent, int kind, int flags) const {
+  if ((agents[agent].lotFlags & flags) == 0) return free_[kind][agent];
+
+  double amount = plain(agent)[kind];
   for (const EngineLot& lot : lots(agent)) {
-    if ((lot.flags & LotFlag::NON_SCALAR) != 0) continue;
-    scalars[lot.kind] += sign * lot.amount;
-    if (isQuotaLot(lot)) governed[lot.kind] += sign * lot.amount;
+    if (lot.kind == kind && (lot.flags & flags) == 0) amount += lot.amount;
   }
+  return amount;
 }
 
 void AgentTable::openAll() {

@@ -1,9 +1,12 @@
 /**
- * The agents of an engine: their available resources, and which of them are worth a visit. Twin of
+ * The agents of an engine: the resources that they offer, and which of them are worth a visit. Twin of
  * src/allocator/engine/agent-table.ts.
  *
- * Plain resources (unreserved, non-revocable, without disk information) are one vector per agent; everything else is a
- * lot. An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
+ * The ledger gives each agent a value. For fast searches, the table also keeps its amounts by kind. Plain resources
+ * (unreserved, non-revocable, without disk information) are one vector per agent; a visit reads the others as a list of
+ * lots.
+ *
+ * An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
  * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
  *
@@ -15,7 +18,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <vector>
 
@@ -25,11 +27,9 @@
 #include "core/opcodes.h"
 #include "core/prefetch.h"
 #include "core/simd.h"
+#include "core/values.h"
 
 namespace mete {
-
-/** Flags that keep a lot out of the quantities which quota and headroom count. */
-inline constexpr int OUTSIDE_QUOTA = LotFlag::NON_SCALAR | LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED;
 
 /** Flags that make what an agent offers depend on the role or the client. */
 inline constexpr int NOT_UNIFORM = LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::REFINED;
@@ -39,16 +39,13 @@ inline constexpr int GROUPS = 2;
 /** `AgentBar.GPU` of opcodes.ts. */
 inline constexpr int GPU_BAR = 1;
 
+/** A lot that is not plain, as a visit sees it. Equal indivisible lots are listed one by one, a shared one once. */
 struct EngineLot {
-  /** In thousandths; ranges and sets have 1000 for each item. 0 if the lot was granted. */
+  /** In thousandths; ranges and sets have 1000 for each item. */
   double amount;
-  /** The last run in which a shared lot was offered; it is offered once per run. */
-  double offeredRun;
-  int32_t descriptor;
+  int32_t identity;
   int32_t kind;
   int32_t role;
-  /** Number of the content of a range or set, see `ValueTable`; -1 for scalars. */
-  int32_t value;
   uint8_t flags;
 };
 
@@ -57,31 +54,36 @@ inline bool isQuotaLot(const EngineLot& lot) {
   return (lot.flags & OUTSIDE_QUOTA) == 0;
 }
 
+/** How many `EngineLot`s stand for a packed lot with these flags and this amount. */
+inline double piecesOf(int flags, double amount) {
+  return (flags & (LotFlag::INDIVISIBLE | LotFlag::SHARED | LotFlag::NON_SCALAR)) == LotFlag::INDIVISIBLE ? amount : 1;
+}
+
 using Lots = std::vector<EngineLot>;
 
 /** Half a cache line: cycles read agents in random order. */
 struct alignas(CACHE_LINE / 2) Agent {
-  /** Null if there are none. Equal agents share one list, which stays in the cache; the twin copies it. */
-  std::shared_ptr<Lots> lots;
   /** The last run with a grant on the agent. */
   double grantedRun = 0;
+  /** What the agent offers, unless it is `taken`. The table has a reference. */
+  Value value = EMPTY;
   uint32_t ordinal = 0;
   uint8_t bars = 0;
-  /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
+  /** The flags that any lot of the agent has. */
+  uint8_t lotFlags = 0;
+  /** Whether one grant took all resources. The table keeps their amounts, since most offers are declined. */
   bool taken = false;
-  bool known : 1 = false;
-  bool offerable : 1 = false;
-  /** Whether the offer would be the same for every client of every role. */
-  bool uniform : 1 = false;
+  bool offerable = false;
   /** Whether there is an indivisible unreserved lot. */
-  bool indivisible : 1 = false;
-  /** Whether any lot is a scalar, which counts for shares. */
-  bool hasScalarLots : 1 = false;
+  bool indivisible = false;
+  /** Whether any scalar is not plain. */
+  bool hasScalarLots = false;
 };
 
 class AgentTable {
  public:
-  explicit AgentTable(int kinds) : kinds(kinds), headroom(kinds, 0.0), isNonScalar(kinds, 0), free_(kinds) {}
+  AgentTable(int kinds, ValueStore& values)
+      : kinds(kinds), headroom(kinds, 0.0), isNonScalar(kinds, 0), values_(values), free_(kinds) {}
 
   AgentTable(const AgentTable&) = delete;
   AgentTable& operator=(const AgentTable&) = delete;
@@ -111,7 +113,7 @@ class AgentTable {
   /** Number of initialized rows; ids are below it. */
   int rows() const { return static_cast<int>(agents.size()); }
 
-  bool exists(int agent) const { return agent >= 0 && agent < rows() && agents[agent].known; }
+  bool exists(int agent) const { return agent >= 0 && agent < rows() && all.has(agent); }
 
   int groupOf(int agent) const { return (agents[agent].bars & GPU_BAR) == 0 ? 0 : 1; }
 
@@ -119,69 +121,79 @@ class AgentTable {
   double* plain(int agent) { return plain_.data() + index(agent); }
   const double* plain(int agent) const { return plain_.data() + index(agent); }
 
-  /** Valid until the agent's resources are replaced; after `ownLots` it may be the list of other agents. */
-  const Lots& lots(int agent) const { return agents[agent].lots == nullptr ? noLots_ : *agents[agent].lots; }
+  /** The value that the agent offers; it is borrowed. */
+  Value available(int agent) const { return agents[agent].taken ? EMPTY : agents[agent].value; }
 
-  /** Does not read the list, which would miss the cache. */
-  bool hasLots(int agent) const { return agents[agent].lots != nullptr; }
+  /** The agent's lots that are not plain, in their order. Valid until its value changes, or another agent is read. */
+  const Lots& lots(int agent) const {
+    if (agent != unpackedAgent_) unpack(agent);
+    return unpacked_;
+  }
 
-  /** The agent's lots, in a list that no other agent has. REQUIRES: it has some. */
-  Lots& ownLots(int agent);
+  /** Whether any lot is not plain. It does not read the value, which would miss the cache. */
+  bool hasLots(int agent) const { return agents[agent].lotFlags != 0; }
 
+  /** Whether the offer would be the same for every client of every role. */
+  bool isUniform(int agent) const { return (agents[agent].lotFlags & NOT_UNIFORM) == 0; }
+
+  /** The steps that fetch an agent; the last reads what the first has fetched. */
   void prefetchAgent(int agent) const {
     prefetch(&agents[agent]);
     prefetch(plain(agent));
   }
+  void prefetchColumns(int agent) const {
+    for (int k = 0; k < kinds && k < PREFETCHED_KINDS; k++) prefetch(&free_[k][agent]);
+  }
+  void prefetchValue(int agent) const { values_.prefetchValue(agents[agent].value); }
 
   /** The sum of the plain amount and all lots of a kind. */
   double& free(int kind, int agent) { return free_[kind][agent]; }
 
   void setAgent(int agent, uint32_t ordinal, bool offerable, int bars);
+
+  /** REQUIRES: the agent's value is empty. */
   void removeAgent(int agent);
 
-  /** Replaces the available resources of the agent. */
-  void setAvailable(int agent, const double* vector, const Lots& newLots);
+  /** Replaces what the agent offers, and opens it. Takes the reference of the value. */
+  void setAvailable(int agent, Value value) {
+    replace(agent, value);
+    restock(agent);
+  }
 
-  /** Gives the agent what `from` has available, or had before `takeAll`. */
-  void copyAvailable(int from, int agent);
+  /** As `setAvailable` for the rest after a grant, which opens nothing. */
+  void shrink(int agent, Value rest) {
+    replace(agent, rest);
+    if (rest == EMPTY) unstock(agent);
+  }
 
-  /** Removes a part from the available resources: plain amounts, and an amount for each lot. Shared lots stay. */
-  void take(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts);
-
-  /** Removes all available resources until `recover` or `setAvailable`. REQUIRES: there are no shared lots. */
+  /** As `shrink` with an empty rest. */
   void takeAll(int agent) {
     countHeadroom(agent, -1);
     agents[agent].taken = true;
     unstock(agent);
   }
 
-  /** Makes available what `takeAll` removed; false if it removed nothing. */
-  bool recover(int agent) {
-    if (!agents[agent].taken) return false;
-    agents[agent].taken = false;
-    countHeadroom(agent, 1);
-    restock(agent);
-    return true;
+  /**
+   * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
+   * agent's value. REQUIRES: no other agent's lots are read until `endDryRun`.
+   */
+  void takeInDryRun(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts);
+
+  /** Undoes a dry run; `before` is the headroom before it. */
+  void endDryRun(int agent, const std::vector<double>& before);
+
+  /** Writes the scalars of an agent without shared lots, and the part of them under quota. */
+  void sum(int agent, std::vector<double>& scalars, std::vector<double>& governed) const {
+    if (agents[agent].hasScalarLots) return static_cast<void>(values_.sum(agents[agent].value, 1, scalars, governed));
+
+    copyAmounts(scalars.data(), plain(agent), kinds);
+    copyAmounts(governed.data(), plain(agent), kinds);
   }
 
-  /** Writes `sign` times the scalars of an agent without shared lots, and the part of them under quota. */
-  void sum(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
-    copyAmounts(scalars.data(), plain(agent), kinds, sign);
-    copyAmounts(governed.data(), plain(agent), kinds, sign);
-    if (agents[agent].hasScalarLots) sumLots(agent, sign, scalars, governed);
-  }
+  /** The agent's amount of a kind, without the lots that have one of these flags. */
+  double amountWithout(int agent, int kind, int flags) const;
 
-  bool hasAnything(int agent) const {
-    if (agents[agent].taken) return false;
-    const double* amounts = plain(agent);
-    for (int k = 0; k < kinds; k++) {
-      if (amounts[k] > 0) return true;
-    }
-    for (const EngineLot& lot : lots(agent)) {
-      if (lot.amount > 0) return true;
-    }
-    return false;
-  }
+  bool hasAnything(int agent) const { return available(agent) != EMPTY; }
 
   bool hasAtLeast(int agent, const std::vector<double>& least) const {
     for (int k = 0; k < kinds; k++) {
@@ -234,7 +246,10 @@ class AgentTable {
     closeAgent(agent);
   }
 
-  void setUniform(int agent, bool isUniform);
+  void replace(int agent, Value value);
+  void readAmounts(int agent);
+  double amountOf(const double* lot) const;
+  void unpack(int agent) const;
   size_t index(int agent) const { return static_cast<size_t>(agent) * static_cast<size_t>(kinds); }
   void reserve(int agent);
   void countHeadroom(int agent, double sign) {
@@ -242,9 +257,14 @@ class AgentTable {
     if (agents[agent].hasScalarLots) countLotsInHeadroom(agent, sign);
   }
   void countLotsInHeadroom(int agent, double sign);
-  void sumLots(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const;
 
-  const Lots noLots_;
+  static constexpr int NO_AGENT = -1;
+  static constexpr int PREFETCHED_KINDS = 4;
+
+  ValueStore& values_;
+  /** The lots of one agent. */
+  mutable Lots unpacked_;
+  mutable int unpackedAgent_ = NO_AGENT;
   int capacity_ = 0;
   AlignedVector<double> plain_;
   /** For each kind the amounts of all agents: one column is read fast. */

@@ -1,12 +1,9 @@
 /**
  * Operations on roles, quota, clients and minimums (see opcodes.h). Twin of src/allocator/engine/client-operations.ts.
  */
-#include <algorithm>
 #include <utility>
 
-#include "core/inlining.h"
 #include "core/operands.h"
-#include "core/simd.h"
 
 namespace mete {
 
@@ -49,19 +46,9 @@ void setQuota(Operands& p) {
   p.cycle.relaxed = true;
 }
 
-void addConsumption(Operands& p, int role, const double* vector) {
-  RoleTable& roles = p.tables.roles;
-  const int top = roles.roles[role].topRole;
-  const bool governed = roles.roles[top].hasLimits || roles.roles[top].hasGuarantees;
-  addAmounts(roles.consumed.data() + roles.index(top), vector, p.kinds);
-  if (!governed) return;
-  p.cycle.quotaMoved = true;
-  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) roles.relax(role);
-}
-
 void consume(Operands& p) {
   const int role = p.role();
-  addConsumption(p, role, p.vector());
+  if (p.tables.roles.consume(role, p.vector())) p.cycle.quotaMoved = true;
 }
 
 void setClient(Operands& p) {
@@ -85,6 +72,8 @@ void setClient(Operands& p) {
 
 void removeClient(Operands& p) {
   const int client = p.client();
+  if (p.tables.holdings.agentCount(client) > 0) p.fail("removes a client that holds resources");
+
   const int node = p.tables.roles.clients[client].node;
   p.tables.roles.removeClient(client);
   p.tables.demands.drop(client);
@@ -171,57 +160,7 @@ void hold(Operands& p) {
   p.existing(roleNode >= 0, "role node");
   p.tables.forest.allocate(roles.clients[client].node, vector, grants);
   p.tables.forest.allocate(roleNode, vector, grants);
-  addConsumption(p, role, governed);
-}
-
-/** Offers return on scattered agents and clients: without this, each would wait for memory. */
-void prefetchRecovered(const Operands& p) {
-  constexpr size_t NUMBERS = 4;
-  constexpr size_t LATER = 16 * NUMBERS;
-  const int agent = p.idAhead(LATER + 1);
-  if (agent < 0 || agent >= p.tables.agents.rows()) return;
-  p.tables.agents.prefetchAgent(agent);
-  p.tables.refusals.prefetchSet(p.idAhead(LATER + 2));
-  p.tables.refusals.prefetchClient(p.idAhead(LATER / 2 + 2), p.idAhead(LATER / 2));
-}
-
-void recoverOne(Operands& p) {
-  prefetchRecovered(p);
-  const int client = p.client();
-  const int agent = p.agent();
-  const int refusal = p.idOrNone();
-  EngineTables& tables = p.tables;
-  if (refusal >= 0) p.existing(tables.refusals.exists(refusal), "refusal");
-  const int role = tables.roles.clients[client].role;
-  const int roleNode = tables.roles.roles[role].roleNode;
-  p.existing(roleNode >= 0, "role node");
-  if (refusal >= 0) tables.refusals.setRefused(refusal, client, true);
-  if (!tables.agents.recover(agent)) return;
-  tables.agents.sum(agent, -1, p.returned, p.governed);
-  tables.forest.allocate(tables.roles.clients[client].node, p.returned.data(), 0);
-  tables.forest.allocate(roleNode, p.returned.data(), 0);
-  addConsumption(p, role, p.governed.data());
-  p.cycle.quotaMoved = true;
-}
-
-METE_FLATTEN void recover(Operands& p) {
-  do {
-    recoverOne(p);
-  } while (p.takeOpcode(Op::RECOVER));
-}
-
-void holdShared(Operands& p) {
-  const int client = p.client();
-  const int agent = p.agent();
-  const int descriptor = p.id();
-  const int kind = p.smallInteger(0, p.kinds);
-  const double amount = p.number();
-  const int copies = p.copies();
-  const RoleTable& roles = p.tables.roles;
-  const int roleNode = roles.roles[roles.clients[client].role].roleNode;
-  p.existing(roleNode >= 0, "role node");
-  p.tables.holds.change(roles.clients[client].node, agent, descriptor, kind, amount, copies);
-  p.tables.holds.change(roleNode, agent, descriptor, kind, amount, copies);
+  if (p.tables.roles.consume(role, governed)) p.cycle.quotaMoved = true;
 }
 
 constexpr Operation CLIENT_OPERATIONS[] = {
@@ -239,8 +178,6 @@ constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::SET_MOST_GRANTS, setMostGrants},
     {Op::SET_MINIMUM, setMinimum},
     {Op::HOLD, hold},
-    {Op::RECOVER, recover},
-    {Op::HOLD_SHARED, holdShared},
 };
 
 }  // namespace

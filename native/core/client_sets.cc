@@ -92,7 +92,7 @@ bool ClientSets::removeRepetition(int set, int client) {
 
 void ClientSets::clear(int set) {
   release(sets_[set]);
-  repetitions_.erase(set);
+  if (!repetitions_.empty()) repetitions_.erase(set);
 }
 
 }  // namespace mete

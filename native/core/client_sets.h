@@ -32,6 +32,10 @@ class ClientSets {
     return word < s.room && ((block[word] >> (client & 31)) & 1U) == 1U;
   }
 
+  /** The number of different members. */
+  uint32_t size(int set) const { return sets_[set].size; }
+  bool isEmpty(int set) const { return size(set) == 0; }
+
   /** A client that is added twice must be removed twice. */
   void add(int set, int client);
   void remove(int set, int client);

@@ -8,10 +8,8 @@ namespace mete {
 
 namespace {
 
-/** Prefetch distances: how many agents before its visit the memory of an agent is fetched, then what it refers to. */
-constexpr size_t FAR = 12;
-constexpr size_t MIDDLE = 8;
-constexpr size_t NEAR = 4;
+/** The memory of an agent is fetched in four steps, so many visits apart; each reads what the last has fetched. */
+constexpr size_t PREFETCH_STEP = 3;
 
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 constexpr size_t VAIN_VISITS = 8;
@@ -33,6 +31,7 @@ void Cycle::start(double run, bool allAgents) {
   ReadyClients& ready = tables_.ready;
   counters_.cycles++;
   tables_.grants.clear();
+  visit_.beginCycle();
   if (ready.allowsOverdraft()) openCandidates(allAgents);
   reopen();
   refreshRelaxed(allAgents);
@@ -140,7 +139,7 @@ METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
 
   candidates_.beginStage(stage);
   order_.start(salt, isPermuted());
-  tables_.grants.records.reserve(candidates_.open().size() * GRANT_STRIDE);
+  tables_.grants.records.reserve(candidates_.open().size());
   size_t vainVisits = 0;
   size_t narrowAt = VAIN_VISITS;
   while (!isOver(stage)) {
@@ -185,13 +184,21 @@ bool Cycle::isOver(int stage) const {
 
 /** Agents are visited in random order: without this, each visit would wait for memory. */
 void Cycle::prefetchLater() const {
-  const int far = order_.ahead(FAR);
-  if (far < 0) return;
-  tables_.agents.prefetchAgent(far);
+  const int first = order_.ahead(4 * PREFETCH_STEP);
+  if (first < 0) return;
+
   const RefusalTable& refusals = tables_.refusals;
-  refusals.prefetchLatest(far);
-  refusals.prefetchSet(refusals.latest(order_.ahead(MIDDLE)));
-  refusals.prefetchClients(refusals.latest(order_.ahead(NEAR)));
+  tables_.agents.prefetchAgent(first);
+  tables_.holdings.prefetchList(first);
+  refusals.prefetchList(first);
+
+  const int second = order_.ahead(3 * PREFETCH_STEP);
+  tables_.agents.prefetchValue(second);
+  tables_.holdings.prefetchEntries(second);
+  refusals.prefetchEntries(second);
+
+  refusals.prefetchNewest(order_.ahead(2 * PREFETCH_STEP));
+  refusals.prefetchNewestClients(order_.ahead(PREFETCH_STEP));
 }
 
 /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */

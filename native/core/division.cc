@@ -16,12 +16,13 @@ void Division::begin(int agent) {
   droppedIn_.resize(tables_.roles.clients.size(), 0);
 }
 
-void Division::book(int client, Offering& offering, const std::vector<double>& tasks, double run) {
+void Division::book(int client, Offering& offering, const std::vector<double>& tasks) {
   if (steps == 0) save();
   if (!hasPortion(client)) addBooking(client);
   Booking& booking = bookings_[client];
 
-  offering.settle(agent_, topRoleOf(client), run, false);
+  offering.settle(agent_, topRoleOf(client));
+  tables_.agents.takeInDryRun(agent_, offering.plain, offering.lots);
   tables_.headroom.recount();
   addToSorters(client, offering.allocated, 1);
 
@@ -34,7 +35,7 @@ void Division::book(int client, Offering& offering, const std::vector<double>& t
 
 void Division::rollBack() {
   RoleTable& roles = tables_.roles;
-  tables_.agents.setAvailable(agent_, plain_.data(), lots_);
+  tables_.agents.endDryRun(agent_, free_);
   tables_.headroom.required = required_;
   tables_.headroom.recount();
 
@@ -55,9 +56,7 @@ METE_NOINLINE void Division::end() {
 }
 
 void Division::save() {
-  const AgentTable& agents = tables_.agents;
-  plain_.assign(agents.plain(agent_), agents.plain(agent_) + agents.kinds);
-  lots_ = agents.lots(agent_);
+  free_ = tables_.agents.headroom;
   required_ = tables_.headroom.required;
 }
 

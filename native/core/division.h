@@ -37,7 +37,7 @@ class Division {
   bool isDropped(int client) const { return droppedIn_[client] == serial_; }
 
   /** Books the shaped offer, which has `tasks` for each request of the client. */
-  void book(int client, Offering& offering, const std::vector<double>& tasks, double run);
+  void book(int client, Offering& offering, const std::vector<double>& tasks);
 
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
   void rollBack();
@@ -69,9 +69,8 @@ class Division {
   std::vector<Booking> bookings_;
   /** The clients with steps, in the order of their first ones. */
   std::vector<int32_t> booked_;
-  /** The agent's resources and the required headroom before the first step. */
-  std::vector<double> plain_;
-  Lots lots_;
+  /** The free and the required headroom before the first step. */
+  std::vector<double> free_;
   std::vector<double> required_;
 };
 

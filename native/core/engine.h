@@ -1,7 +1,6 @@
 /**
  * The allocation engine: the twin of src/allocator/engine/typescript-engine.ts, function by function, bit for bit.
- * src/allocator/engine/engine.ts documents the calls. The engine has no I/O and does not depend on Node; the caller can
- * rebuild it from its own state.
+ * src/allocator/engine/engine.ts documents the calls. The engine has no I/O and does not depend on Node.
  *
  * Numbers arrive as doubles, as in JavaScript, and are validated here. An invalid call throws an EngineError with the
  * same message as the twin and changes nothing, except that `apply` has executed the operations before the invalid one.
@@ -37,7 +36,13 @@ class Engine {
   Engine& operator=(const Engine&) = delete;
 
   /** Executes the operations in `ops[0, length)` of a buffer of `capacity`. REQUIRES: no other thread writes to it. */
-  void apply(const double* ops, size_t capacity, double length) { interpreter_.apply(ops, capacity, length); }
+  void apply(const double* ops, size_t capacity, double length) {
+    tables_.output.clear();
+    interpreter_.apply(ops, capacity, length);
+  }
+
+  /** The output of the last cycle or program. */
+  std::span<const double> output() const { return tables_.output.numbers; }
 
   /** Runs one cycle; its grants are valid until the next. */
   const GrantList& cycle(double run, bool allAgents);

@@ -1,59 +1,70 @@
-/** The grants of one cycle, as flat integers and amounts. Twin of src/allocator/engine/grants.ts. */
+/**
+ * The grants of one cycle, as `AllocationEngine.grants` in src/allocator/engine/engine.ts describes them. Twin of
+ * src/allocator/engine/grants.ts.
+ */
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
-#include "core/opcodes.h"
+#include "core/output.h"
+#include "core/values.h"
 
 namespace mete {
 
+struct Grant {
+  int32_t client;
+  int32_t agent;
+  /** Numbers the values of a cycle from 0, in order of their first grants. */
+  int32_t value;
+  /** The position of the value in the output. */
+  int32_t offset;
+};
+
+/** The caller reads a grant as so many integers. */
+inline constexpr size_t GRANT_STRIDE = 4;
+static_assert(sizeof(Grant) == GRANT_STRIDE * sizeof(int32_t));
+
 class GrantList {
  public:
-  /** `GRANT_STRIDE` integers for each grant. */
-  std::vector<int32_t> records;
-  /**
-   * For each partial grant, `kinds` amounts of plain resources, then (lot index, amount) pairs, then the number of
-   * requests in the client's stated demand and the tasks that are granted for each.
-   */
-  std::vector<double> amounts;
+  GrantList(ValueStore& values, Output& output) : values_(values), output_(output) {}
 
-  size_t count() const { return records.size() / GRANT_STRIDE; }
+  std::vector<Grant> records;
+
+  size_t count() const { return records.size(); }
 
   void clear() {
+    earlier_ += static_cast<double>(count());
     records.clear();
-    amounts.clear();
+    valueCount_ = 0;
+    output_.clear();
   }
 
-  void addWhole(int client, int agent) { addRecord(client, agent, GRANT_WHOLE); }
+  /** `tasks` has the number of tasks for each request that the client has stated. */
+  void add(int client, int agent, Value value, std::span<const double> tasks) {
+    const double equalGrant = values_.mark(value) - earlier_;
+    if (equalGrant >= 0 && tasks.empty()) {
+      const Grant equal = records[static_cast<int32_t>(equalGrant)];
+      return records.push_back({client, agent, equal.value, equal.offset});
+    }
 
-  /**
-   * `plain` has one amount for each kind, `lots` one for each lot of the agent; lots of 0 are left out. `tasks` has the
-   * number of tasks for each request of the client.
-   */
-  void addPartial(int client, int agent, const std::vector<double>& plain, const std::vector<double>& lots,
-                  size_t lotCount, const std::vector<double>& tasks) {
-    int given = 0;
-    for (size_t l = 0; l < lotCount; l++) {
-      if (lots[l] > 0) given++;
-    }
-    addRecord(client, agent, given);
-    amounts.insert(amounts.end(), plain.begin(), plain.end());
-    for (size_t l = 0; l < lotCount; l++) {
-      if (!(lots[l] > 0)) continue;
-      amounts.push_back(static_cast<double>(l));
-      amounts.push_back(lots[l]);
-    }
-    amounts.push_back(static_cast<double>(tasks.size()));
-    amounts.insert(amounts.end(), tasks.begin(), tasks.end());
+    if (tasks.empty()) values_.setMark(value, earlier_ + static_cast<double>(count()));
+    records.push_back({client, agent, valueCount_++, static_cast<int32_t>(output_.numbers.size())});
+
+    output_.pushValue(value);
+    output_.push(static_cast<double>(tasks.size()));
+    for (const double granted : tasks) output_.push(granted);
   }
 
  private:
-  void addRecord(int client, int agent, int shape) {
-    const int32_t record[GRANT_STRIDE] = {client, agent, shape, static_cast<int32_t>(amounts.size())};
-    for (const int32_t cell : record) records.push_back(cell);
-  }
+  ValueStore& values_;
+  Output& output_;
+  int32_t valueCount_ = 0;
+  /** The grants of earlier cycles. A value's mark is the number, counted over all cycles, of the grant that wrote it.
+   */
+  double earlier_ = 0;
 };
 
 }  // namespace mete

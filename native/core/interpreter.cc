@@ -15,7 +15,7 @@ using Handlers = std::array<Handler, Op::END>;
 
 Handlers handlersByOpcode() {
   Handlers handlers{};
-  for (const auto operations : {sorterOperations(), clientOperations(), agentOperations()}) {
+  for (const auto operations : {sorterOperations(), clientOperations(), agentOperations(), ledgerOperations()}) {
     for (const Operation& operation : operations) handlers[operation.opcode] = operation.handler;
   }
   return handlers;

@@ -9,16 +9,23 @@
 namespace mete {
 
 namespace {
+
 constexpr size_t FIRST_LOTS = 16;
+
+uint64_t sharedLotKey(int agent, const EngineLot& lot) {
+  return static_cast<uint64_t>(agent) << 32 | static_cast<uint32_t>(lot.identity);
 }
 
-Offering::Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom)
+}  // namespace
+
+Offering::Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom, ValueStore& values)
     : plain(roles.kinds, 0.0),
       lots(FIRST_LOTS, 0.0),
       allocated(roles.kinds, 0.0),
       roles_(roles),
       agents_(agents),
       headroom_(headroom),
+      values_(values),
       kinds_(roles.kinds),
       guaranteedPlain_(roles.kinds, 0.0),
       guaranteedLots_(FIRST_LOTS, 0.0),
@@ -55,7 +62,7 @@ bool Offering::isPointless(int agent, int role) {
   return true;
 }
 
-bool Offering::beginRole(int agent, int role, double run) {
+bool Offering::beginRole(int agent, int role) {
   if (agents_.agents[agent].taken) return false;
   const Lots& agentLots = agents_.lots(agent);
   reserveLots(agentLots.size());
@@ -66,7 +73,8 @@ bool Offering::beginRole(int agent, int role, double run) {
   }
   for (size_t l = 0; l < agentLots.size(); l++) {
     const EngineLot& lot = agentLots[l];
-    const bool spent = lot.amount <= 0 || ((lot.flags & LotFlag::SHARED) != 0 && lot.offeredRun == run);
+    const bool isShared = (lot.flags & LotFlag::SHARED) != 0;
+    const bool spent = lot.amount <= 0 || (isShared && grantedShared.contains(sharedLotKey(agent, lot)));
     const bool usable = !spent && (lot.role < 0 || roles_.mayUse(role, lot.role));
     usable_[l] = usable ? 1 : 0;
     if (usable) any = true;
@@ -236,7 +244,30 @@ bool Offering::isWhole(int agent) const {
   return true;
 }
 
-void Offering::settle(int agent, int top, double run, bool isWhole) {
+METE_NOINLINE Value Offering::toValue(int agent) {
+  const Value available = agents_.available(agent);
+  double* const out = values_.draftFor(values_.length(available));
+  double* to = out;
+  size_t l = 0;
+
+  for (const double *lot = values_.begin(available), *end = values_.end(available); lot < end; lot = lotEnd(lot)) {
+    const Descriptor& descriptor = values_.descriptors[*lot];
+    const int flags = descriptor.flags;
+    const bool isCounted = (flags & (LotFlag::INDIVISIBLE | LotFlag::SHARED)) != 0;
+    double amount = flags == 0 ? plain[descriptor.kind] : 0;
+    for (double pieces = flags == 0 ? 0 : piecesOf(flags, lot[1]); pieces > 0; pieces--, l++) {
+      amount += isCounted ? static_cast<double>(lots[l] > 0) : lots[l];
+    }
+    if (!(amount > 0)) continue;
+
+    double* next = copyLot(lot, to);
+    if ((flags & LotFlag::NON_SCALAR) == 0) to[1] = amount;
+    to = next;
+  }
+  return values_.make(out, to);
+}
+
+void Offering::settle(int agent, int top) {
   const size_t at = roles_.index(top);
   copyAmounts(allocated.data(), plain.data(), kinds_);
   addAmounts(roles_.consumed.data() + at, plain.data(), kinds_);
@@ -246,7 +277,7 @@ void Offering::settle(int agent, int top, double run, bool isWhole) {
     if (lots[l] <= 0) continue;
     const EngineLot& lot = agentLots[l];
     if ((lot.flags & LotFlag::SHARED) != 0) {
-      agents_.ownLots(agent)[l].offeredRun = run;
+      grantedShared.insert(sharedLotKey(agent, lot));
       continue;
     }
     if ((lot.flags & LotFlag::NON_SCALAR) == 0) allocated[lot.kind] += lots[l];
@@ -254,17 +285,11 @@ void Offering::settle(int agent, int top, double run, bool isWhole) {
     roles_.consumed[at + lot.kind] += lots[l];
     if (guaranteed_) headroom_.meet(lot.kind, guaranteedLots_[l]);
   }
-  if (isWhole) {
-    agents_.takeAll(agent);
-  } else {
-    agents_.take(agent, plain, lots);
-  }
 }
 
 void Offering::settleAll(int agent, int top) {
-  agents_.sum(agent, 1, allocated, governed_);
+  agents_.sum(agent, allocated, governed_);
   addAmounts(roles_.consumed.data() + roles_.index(top), governed_.data(), kinds_);
-  agents_.takeAll(agent);
 }
 
 }  // namespace mete

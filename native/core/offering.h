@@ -9,23 +9,27 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <unordered_set>
 #include <vector>
 
 #include "core/agent_table.h"
 #include "core/quota_headroom.h"
 #include "core/role_table.h"
+#include "core/values.h"
 
 namespace mete {
 
 class Offering {
  public:
-  Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom);
+  Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom, ValueStore& values);
 
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   std::vector<double> plain;
   std::vector<double> lots;
   /** After `settle`: all granted scalar amounts except shared lots. */
   std::vector<double> allocated;
+  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each one once. */
+  std::unordered_set<uint64_t> grantedShared;
 
   /** Shapes an offer of all available resources of the agent. */
   void takeAll(int agent);
@@ -40,7 +44,7 @@ class Offering {
   bool isWithheld(int agent, const double* least);
 
   /** Finds which lots the role may use; false when nothing is left for the role. */
-  bool beginRole(int agent, int role, double run);
+  bool beginRole(int agent, int role);
 
   /** Stage 2: shapes the client's offer; false if it is empty. REQUIRES: `beginRole`. */
   bool shape(int agent, int role, int can);
@@ -60,11 +64,11 @@ class Offering {
   /** Whether the shaped offer is all that the agent has left, without shared lots. */
   bool isWhole(int agent) const;
 
-  /**
-   * Removes the shaped offer from the agent and counts it in headroom, quota and guarantees. `isWhole`: it is all that
-   * the agent has left.
-   */
-  void settle(int agent, int top, double run, bool isWhole);
+  /** The shaped offer as a value; the caller gets its reference. Ranges and sets are whole. */
+  Value toValue(int agent);
+
+  /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
+  void settle(int agent, int top);
 
   /** As `settle` for all that an agent has left, without a shaped offer. REQUIRES: stage 2, a uniform agent. */
   void settleAll(int agent, int top);
@@ -83,6 +87,7 @@ class Offering {
   RoleTable& roles_;
   AgentTable& agents_;
   QuotaHeadroom& headroom_;
+  ValueStore& values_;
   const int kinds_;
   /** Part of the offer that meets guarantees (stage 1). */
   std::vector<double> guaranteedPlain_;

@@ -1,6 +1,6 @@
 /**
  * The instruction set of an engine. src/allocator/engine/opcodes.ts documents the operations and their operands. Codes
- * are append-only and identical there.
+ * are never reused, and identical there.
  */
 #pragma once
 
@@ -27,33 +27,52 @@ struct Op {
     REMOVE_CLIENT = 15,
     SET_AGENT = 16,
     REMOVE_AGENT = 17,
-    SET_AVAILABLE = 18,
-    ADD_REFUSAL = 19,
-    REMOVE_REFUSAL = 20,
-    SET_REFUSED = 21,
     SET_MINIMUM = 22,
     SET_EXCLUDED = 23,
     NAME_AGENT = 24,
-    HOLD_SHARED = 25,
     COPY_NODE = 26,
     HOLD = 27,
     HOLD_SHARED_NODE = 28,
-    DEFINE_VALUE = 29,
     SET_ROOM = 30,
     SET_MOST_GRANTS = 31,
     SET_NODE_USAGE = 32,
     SET_DEMAND = 33,
-    RECOVER = 34,
-    COPY_AVAILABLE = 35,
     NAME_AGENTS = 36,
     EXCLUDE_ALL = 37,
     SET_MAX_HASHED = 38,
     SET_OVERDRAFT = 39,
     ALLOW_OVERDRAFT = 40,
     MARK_GANG = 41,
+    DEFINE_DESCRIPTOR = 42,
+    SET_AGENT_TOTALS = 43,
+    ADD_HOLDING = 44,
+    ADD_UNCLAIMED = 45,
+    DROP_UNCLAIMED = 46,
+    WITHHOLD = 47,
+    STAGE_VALUE = 48,
+    STAGE_RETURN = 49,
+    STAGE_USE = 50,
+    RELEASE = 51,
+    RELEASE_CLIENT = 52,
+    ADD_FILTER = 53,
+    END_FILTER = 54,
+    READ_FREE = 55,
+    READ_HOLDING = 56,
+    READ_HOLDINGS = 57,
+    COUNT_HOLDINGS = 58,
+    FIND_REFUSALS = 59,
+    READ_REFUSAL = 60,
+    READ_MEMORY = 61,
     /** One more than the last code. */
-    END = 42,
+    END = 62,
   };
+};
+
+/** The results of `Op::RELEASE`. */
+struct ReleaseVerdict {
+  static constexpr double VALID = 0;
+  static constexpr double NOT_HELD = 1;
+  static constexpr double MISFIT = 2;
 };
 
 /** States of a sorter node. */
@@ -74,13 +93,10 @@ struct LotFlag {
   };
 };
 
+/** Lot flags that keep a lot out of the quantities which quota and headroom count. */
+inline constexpr int OUTSIDE_QUOTA = LotFlag::NON_SCALAR | LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED;
+
 /** Lot flags that need a capability of the client; without it the lot is not offered. */
 inline constexpr int LOT_BARS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::REFINED;
-
-/** Integers per grant: client, agent, shape (`GRANT_WHOLE` or number of lots), offset. */
-inline constexpr int GRANT_STRIDE = 4;
-
-/** Shape of a grant of all that the agent had left (and the agent has no shared lots). */
-inline constexpr int GRANT_WHOLE = -1;
 
 }  // namespace mete

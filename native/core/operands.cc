@@ -103,18 +103,43 @@ const double* Operands::checkedVector(double high) {
   return start;
 }
 
-int Operands::value() {
-  const int value = idOrNone();
-  if (value >= 0) existing(value < tables.values.size(), "value");
-  return value;
+Value Operands::value() {
+  const size_t length = static_cast<size_t>(count());
+  if (length > end_ - at_) failCutOff();
+
+  const size_t begin = at_;
+  const size_t end = begin + length;
+  while (at_ < end) checkLot(end);
+  return tables.values.make(ops_ + begin, ops_ + end);
 }
 
-std::span<const double> Operands::content() {
-  const size_t length = static_cast<size_t>(count());
-  if (length > end_ - at_ || length % 2 != 0) fail("has cut off values");
-  const double* start = ops_ + at_;
-  at_ += length;
-  return {start, length};
+/** Skips a valid lot of a value that ends at `end`. The order of lots is not checked: it cannot affect memory. */
+void Operands::checkLot(size_t end) {
+  const DescriptorTable& descriptors = tables.values.descriptors;
+  if (at_ + LOT_HEAD > end) fail("has a cut off lot");
+
+  const int flags = descriptors[smallInteger(0, descriptors.size())].flags;
+  if ((flags & LotFlag::NON_SCALAR) != 0) {
+    checkRanges(static_cast<size_t>(-smallInteger(-static_cast<int>(end - at_ - 1), 0)));
+  } else if ((flags & (LotFlag::INDIVISIBLE | LotFlag::SHARED)) != 0) {
+    smallInteger(1, MAX_ID);
+  } else {
+    positive();
+  }
+}
+
+void Operands::checkRanges(size_t length) {
+  constexpr double MAX_ITEM = 9007199254740991.0;  // 2^53 - 1
+  const size_t end = at_ + length;
+  bool isValid = length % 2 == 0;
+  double earliest = 0;
+  for (size_t at = at_; isValid && at < end; at += 2) {
+    isValid = ops_[at] >= earliest && ops_[at + 1] >= ops_[at] && ops_[at + 1] <= MAX_ITEM;
+    earliest = ops_[at + 1] + 2;
+  }
+
+  if (!isValid) fail("has bad ranges");
+  at_ = end;
 }
 
 }  // namespace mete

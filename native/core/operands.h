@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/cycle.h"
+#include "core/returns.h"
 
 namespace mete {
 
@@ -27,7 +28,7 @@ class EngineError : public std::runtime_error {
 class Operands {
  public:
   Operands(EngineTables& tables, Cycle& cycle, int kinds)
-      : tables(tables), cycle(cycle), kinds(kinds), returned(kinds, 0.0), governed(kinds, 0.0) {}
+      : tables(tables), cycle(cycle), kinds(kinds), returns(tables) {}
 
   Operands(const Operands&) = delete;
   Operands& operator=(const Operands&) = delete;
@@ -35,12 +36,8 @@ class Operands {
   EngineTables& tables;
   Cycle& cycle;
   const int kinds;
-  /** Buffers for lots. Each operation clears them first. */
-  std::vector<EngineLot> lots;
-  std::vector<RefusedLot> refusedLots;
-  /** Buffers for the amounts that a client returns, and the part of them under quota. */
-  std::vector<double> returned;
-  std::vector<double> governed;
+  /** What the program has staged for its next RELEASE. */
+  Returns returns;
 
   /** Begins the program `ops[0, length)`. REQUIRES: no other thread writes to `ops` until the end. */
   void start(const double* ops, size_t length) {
@@ -111,10 +108,8 @@ class Operands {
   const double* vector();
   /** As `vector`; Infinity stands for no limit. */
   const double* limits();
-  /** The number of a defined value, or -1. */
-  int value();
-  /** The content of a value. */
-  std::span<const double> content();
+  /** Reads a value into the store. The caller gets its reference, and must drop it even if a later check fails. */
+  Value value();
 
  private:
   static constexpr int MAX_ID = 1 << 24;
@@ -124,6 +119,8 @@ class Operands {
     return ops_[at_++];
   }
   const double* checkedVector(double high);
+  void checkLot(size_t end);
+  void checkRanges(size_t length);
   [[noreturn]] void failCutOff() const;
   [[noreturn]] void failUnknown(const char* what) const;
   [[noreturn]] void failOperand(double value) const;
@@ -146,5 +143,6 @@ struct Operation {
 std::span<const Operation> sorterOperations();
 std::span<const Operation> clientOperations();
 std::span<const Operation> agentOperations();
+std::span<const Operation> ledgerOperations();
 
 }  // namespace mete

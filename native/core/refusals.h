@@ -1,8 +1,10 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of src/allocator/engine/refusals.ts.
  *
- * A refusal has an agent, the declined resources, and the set of the clients that declined exactly these. It blocks an
- * offer to one of these clients if its resources contain the offer. The caller removes expired refusals.
+ * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. It blocks an offer
+ * to one of these clients if its value contains the offer. It exists while it has a filter; the caller ends filters.
+ *
+ * The list of an agent has all that is needed to skip a refusal, so a search rarely reads anything else.
  */
 #pragma once
 
@@ -10,82 +12,94 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/agent_table.h"
+#include "core/agent_lists.h"
+#include "core/cache_aligned.h"
 #include "core/client_sets.h"
 #include "core/prefetch.h"
-#include "core/value_table.h"
+#include "core/values.h"
 
 namespace mete {
 
-struct RefusedLot {
-  double amount;
-  int32_t descriptor;
-  int32_t value;
-};
-
 class RefusalTable {
  public:
-  RefusalTable(int kinds, const ValueTable& values) : kinds(kinds), values_(values) {}
+  explicit RefusalTable(ValueStore& values) : values_(values) {}
 
   RefusalTable(const RefusalTable&) = delete;
   RefusalTable& operator=(const RefusalTable&) = delete;
 
-  const int kinds;
+  /** Makes room for the agents below `rows`. */
+  void reserve(size_t rows) { lists_.reserve(rows); }
 
-  /** Capacity of the table; ids are below it. */
-  int capacity() const { return static_cast<int>(agent_.size()); }
+  bool exists(int refusal) const { return isNumber(refusal) && agents_[refusal] != NONE; }
+  int agentOf(int refusal) const { return agents_[refusal]; }
+  int placeOf(int refusal) const { return lists_.find(agentOf(refusal), refusal); }
 
-  bool exists(int refusal) const { return refusal >= 0 && refusal < capacity() && agent_[refusal] >= 0; }
+  /** The number of refusals on an agent. Their places are below it. */
+  int count(int agent) const { return lists_.count(agent); }
+  int number(int agent, int place) const { return *lists_.entry(agent, place); }
+  Value value(int agent, int place) const { return lists_.entry(agent, place)[VALUE]; }
 
-  /** The agent of a refusal that exists. */
-  int agent(int refusal) const { return agent_[refusal]; }
-
-  /** The latest refusal of an agent, and the one before another one; -1: none. */
-  int latest(int agent) const { return static_cast<size_t>(agent) < latest_.size() ? latest_[agent] : -1; }
-  int previous(int refusal) const { return previous_[refusal]; }
-
-  void prefetchLatest(int agent) const {
-    if (static_cast<size_t>(agent) < latest_.size()) prefetch(&latest_[agent]);
+  bool isRefusedBy(int agent, int place, int client) const {
+    const int32_t* entry = lists_.entry(agent, place);
+    return (entry[CLIENT_BITS] & bitOf(client)) != 0 && clients_.has(*entry, client);
   }
 
-  /** The steps that fetch the clients of a refusal; each reads what the one before fetched. Any number is allowed. */
-  void prefetchSet(int refusal) const {
-    if (refusal < 0 || refusal >= capacity()) return;
-    prefetch(&previous_[refusal]);
+  /** Adds a filter of the client, and returns its refusal. */
+  int addFilter(int client, int agent, Value value);
+
+  /** Ends one filter of the client; false if it has none in this refusal. */
+  bool endFilter(int refusal, int client);
+
+  /** The steps that fetch an agent's refusals, and the clients of its newest one. Each reads what the last fetched. */
+  void prefetchList(int agent) const { lists_.prefetchList(agent); }
+  void prefetchEntries(int agent) const { lists_.prefetchEntries(agent); }
+  void prefetchNewest(int agent) const {
+    if (count(agent) > 0) clients_.prefetchSet(number(agent, count(agent) - 1));
+  }
+  void prefetchNewestClients(int agent) const {
+    if (count(agent) > 0) clients_.prefetchBlock(number(agent, count(agent) - 1));
+  }
+
+  /** The steps that fetch what the end of a filter needs. Any numbers are allowed. */
+  void prefetchNumber(int refusal) const {
+    if (!isNumber(refusal)) return;
+    prefetch(&agents_[refusal]);
     clients_.prefetchSet(refusal);
   }
-  void prefetchClients(int refusal) const {
-    if (refusal >= 0 && refusal < capacity()) clients_.prefetchBlock(refusal);
+  void prefetchFilter(int refusal, int client) const {
+    if (!exists(refusal)) return;
+    clients_.prefetchMember(refusal, client);
+    if (clients_.size(refusal) == 1) prefetchList(agentOf(refusal));
   }
-
-  void prefetchClient(int refusal, int client) const {
-    if (refusal >= 0 && refusal < capacity()) clients_.prefetchMember(refusal, client);
+  void prefetchRemoval(int refusal) const {
+    if (exists(refusal) && clients_.size(refusal) == 1) prefetchEntries(agentOf(refusal));
   }
-
-  /** Swaps `lots` with an old list. REQUIRES: `refusal` does not exist. */
-  void add(int refusal, int agent, const double* vector, std::vector<RefusedLot>& lots);
-  void remove(int refusal);
-
-  /** Adds or removes one filter of the client. */
-  void setRefused(int refusal, int client, bool refused);
-
-  bool isRefusedBy(int refusal, int client) const { return clients_.has(refusal, client); }
-
-  /** Whether the declined resources contain an offer: plain amounts, and an amount for each lot of the agent. */
-  bool contains(int refusal, const double* plain, const std::vector<EngineLot>& lots, const double* amounts) const;
+  void prefetchValue(int refusal) const {
+    if (exists(refusal) && clients_.size(refusal) == 1) values_.prefetchHead(value(agentOf(refusal), placeOf(refusal)));
+  }
 
  private:
-  size_t index(int refusal) const { return static_cast<size_t>(refusal) * static_cast<size_t>(kinds); }
-  /** For n equal indivisible lots, n of the declined lots must be equal to them. */
-  bool containsLot(int refusal, const std::vector<EngineLot>& lots, const double* amounts, size_t l) const;
+  static constexpr int32_t NONE = -1;
 
-  const ValueTable& values_;
-  std::vector<int32_t> agent_;
-  AlignedVector<double> plain_;
-  std::vector<std::vector<RefusedLot>> lots_;
-  /** Dense chains by agent: visits read them in scattered order. */
-  AlignedVector<int32_t> latest_;
-  AlignedVector<int32_t> previous_;
+  /** The cells of an entry in an agent's list. It begins with the number of the refusal. */
+  static constexpr int WIDTH = 4;
+  static constexpr int VALUE = 1;
+  static constexpr int HASH = 2;
+  /** The bit `client % 32` of each client that has ever had a filter in the refusal. */
+  static constexpr int CLIENT_BITS = 3;
+
+  static int32_t bitOf(int client) { return static_cast<int32_t>(1U << (client & 31)); }
+
+  bool isNumber(int refusal) const { return static_cast<size_t>(refusal) < agents_.size(); }
+  int32_t* entryFor(int agent, Value value);
+  int takeNumber(int agent);
+  void remove(int refusal);
+
+  ValueStore& values_;
+  AgentLists<WIDTH> lists_;
+  /** The agent of each refusal; -1 if the number is free. */
+  AlignedVector<int32_t> agents_;
+  std::vector<int32_t> freeNumbers_;
   ClientSets clients_;
 };
 

@@ -13,9 +13,12 @@
  */
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
+
+#include "core/simd.h"
 
 namespace mete {
 
@@ -95,6 +98,16 @@ class RoleTable {
 
   /** Where a role's vectors of `kinds` amounts begin. */
   size_t index(int role) const { return static_cast<size_t>(role) * static_cast<size_t>(kinds); }
+
+  /** Adds amounts to the consumption of the role's top-level role. Returns whether that has a quota. */
+  bool consume(int role, const double* vector) {
+    const int top = roles[role].topRole;
+    addAmounts(consumed.data() + index(top), vector, kinds);
+    if (!roles[top].hasLimits && !roles[top].hasGuarantees) return false;
+
+    if (std::any_of(vector, vector + kinds, [](double amount) { return amount < 0; })) relax(role);
+    return true;
+  }
 
   /** The clients below the role's top-level role may accept more than in the last cycle. */
   void relax(int role) {

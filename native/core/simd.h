@@ -86,6 +86,32 @@ inline void copyAmounts(double* to, const double* amounts, int count, double fac
   copyAnyAmounts(to, amounts, count, factor);
 }
 
+inline void clearAmounts(double* amounts, int count) {
+#ifdef METE_SIMD
+  using namespace simd;
+  if (count == USUAL_KINDS) [[likely]] {
+    store(amounts, Doubles{});
+    store(amounts + 2, Doubles{});
+    return;
+  }
+#endif
+  for (int k = 0; k < count; k++) amounts[k] = 0;
+}
+
+/** Adds to one of `count` amounts. A vector cannot be read quickly after a write to only one of its lanes. */
+inline void addToAmount(double* amounts, int count, int kind, double amount) {
+#ifdef METE_SIMD
+  using namespace simd;
+  if (count == USUAL_KINDS) [[likely]] {
+    static constexpr Doubles LANES[] = {{1, 0}, {0, 1}};
+    double* pair = amounts + (kind & 2);
+    store(pair, load<Doubles>(pair) + amount * LANES[kind & 1]);
+    return;
+  }
+#endif
+  amounts[kind] += amount;
+}
+
 /** The largest quotient of `count` amounts and their divisors, and at least +0. REQUIRES: no quotient is NaN. */
 inline double largestRatio(const double* amounts, const double* divisors, int count) {
   const auto larger = [](double a, double b) { return a > b ? a : b; };
@@ -100,23 +126,6 @@ inline double largestRatio(const double* amounts, const double* divisors, int co
   double largest = 0;
   for (int k = 0; k < count; k++) largest = larger(amounts[k] / divisors[k], largest);
   return largest;
-}
-
-/** Whether any of `count` amounts is greater than its bound. */
-inline bool exceeds(const double* amounts, const double* bounds, int count) {
-  int k = 0;
-#ifdef METE_SIMD
-  using namespace simd;
-  for (; k + 4 <= count; k += 4) {
-    const auto low = load<Doubles>(amounts + k) > load<Doubles>(bounds + k);
-    const auto high = load<Doubles>(amounts + k + 2) > load<Doubles>(bounds + k + 2);
-    if (any(low | high)) return true;
-  }
-#endif
-  for (; k < count; k++) {
-    if (amounts[k] > bounds[k]) return true;
-  }
-  return false;
 }
 
 /** Whether a list has this word. */

@@ -112,9 +112,9 @@ int Slots::findBottleneck() const {
 /** Whether a competitor has an offer filter on the agent. */
 bool Slots::isDeclined(int agent) const {
   const RefusalTable& refusals = tables_.refusals;
-  for (int refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous(refusal)) {
+  for (int place = 0; place < refusals.count(agent); place++) {
     for (const int32_t client : competitors_) {
-      if (refusals.isRefusedBy(refusal, client)) return true;
+      if (refusals.isRefusedBy(agent, place, client)) return true;
     }
   }
   return false;
@@ -127,11 +127,7 @@ double Slots::fitting(int agent, const std::vector<double>& slot, int ignored) c
   for (int k = 0; k < agents.kinds; k++) {
     if (slot[k] == 0) continue;
 
-    double amount = agents.plain(agent)[k];
-    for (const EngineLot& lot : agents.lots(agent)) {
-      if (lot.kind == k && (lot.flags & (NOT_FOR_TASKS | ignored)) == 0) amount += lot.amount;
-    }
-    times = std::min(times, amount / slot[k]);
+    times = std::min(times, agents.amountWithout(agent, k, NOT_FOR_TASKS | ignored) / slot[k]);
   }
   return std::floor(times);
 }

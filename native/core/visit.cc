@@ -22,7 +22,7 @@ Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters&
       tables_(tables),
       options_(options),
       counters_(counters),
-      offering_(tables.roles, tables.agents, tables.headroom),
+      offering_(tables.roles, tables.agents, tables.headroom, tables.values),
       taskCut_(options.kinds, tables.excluded),
       division_(tables) {}
 
@@ -139,7 +139,7 @@ METE_NOINLINE bool Visit::takesStep(int role, int client) {
     return false;
   }
 
-  division_.book(client, offering_, taskCut_.tasks, run_);
+  division_.book(client, offering_, taskCut_.tasks);
   anythingLeft_ = false;
   return true;
 }
@@ -163,7 +163,7 @@ METE_NOINLINE bool Visit::wouldFreshTake() {
 bool Visit::wouldTake(int client, int stage) {
   const int role = tables_.roles.clients[client].role;
   if (stage == 1 && !tables_.roles.isUnmet(role)) return false;
-  return isEligible(client) && offering_.beginRole(agent_, role, run_) && shapeFor(role, client, stage);
+  return isEligible(client) && offering_.beginRole(agent_, role) && shapeFor(role, client, stage);
 }
 
 METE_NOINLINE void Visit::shuffleRoles() {
@@ -199,7 +199,7 @@ void Visit::visitRole(int role) {
   if (role < 0) return;
   const RoleTable& roles = tables_.roles;
   const Role& r = roles.roles[role];
-  const bool isUniform = tables_.agents.agents[agent_].uniform;
+  const bool isUniform = tables_.agents.isUniform(agent_);
   if (stage_ == 1) {
     if (r.hasGuarantees && roles.isUnmet(role)) walkClients(role);
   } else if (cutMode_ == CutMode::STEP) {
@@ -260,20 +260,17 @@ bool Visit::takesWhole(int client) {
 /** Whether the client declined resources on this agent that cover all that is left. */
 bool Visit::refusesWhole(int client) {
   const RefusalTable& refusals = tables_.refusals;
-  size_t at = 0;
-  for (int refusal = refusals.latest(agent_); refusal >= 0; refusal = refusals.previous(refusal), at++) {
-    if (refusals.isRefusedBy(refusal, client) && coversWhole(refusal, at)) return true;
+  for (int place = refusals.count(agent_) - 1; place >= 0; place--) {
+    if (refusals.isRefusedBy(agent_, place, client) && coversWhole(place)) return true;
   }
   return false;
 }
 
-METE_NOINLINE bool Visit::coversWhole(int refusal, size_t at) {
-  if (at >= coverVerdicts_.size()) coverVerdicts_.resize(at + 1, 0);
+METE_NOINLINE bool Visit::coversWhole(int at) {
+  if (static_cast<size_t>(at) >= coverVerdicts_.size()) coverVerdicts_.resize(at + 1, 0);
   const int64_t known = coverVerdicts_[at];
   if (known == remainder_ || known == -remainder_) return known > 0;
-  offering_.takeAll(agent_);
-  const Lots& lots = tables_.agents.lots(agent_);
-  const bool covers = tables_.refusals.contains(refusal, offering_.plain.data(), lots, offering_.lots.data());
+  const bool covers = tables_.values.contains(tables_.refusals.value(agent_, at), tables_.agents.available(agent_));
   coverVerdicts_[at] = covers ? remainder_ : -remainder_;
   return covers;
 }
@@ -303,7 +300,7 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
   SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
   const int root = roles.roles[role].frameworkRoot;
-  if (!forest.isRoot(root) || !offering_.beginRole(agent_, role, run_)) return;
+  if (!forest.isRoot(root) || !offering_.beginRole(agent_, role)) return;
   if (options_.randomFrameworks) {
     Shuffle& shuffle = shuffleOf(role, root);
     for (int node = shuffle.next(); node >= 0; node = shuffle.next()) {
@@ -328,7 +325,7 @@ bool Visit::offerTo(int role, int client) {
   if (client < 0 || !isEligible(client) || !shapeFor(role, client, stage_)) return true;
   grant(client);
   if (!anythingLeft_) return false;
-  return (stage_ == 2 || tables_.roles.isUnmet(role)) && offering_.beginRole(agent_, role, run_);
+  return (stage_ == 2 || tables_.roles.isUnmet(role)) && offering_.beginRole(agent_, role);
 }
 
 /** Whether the client is ready, and may use the agent. */
@@ -366,14 +363,19 @@ METE_NOINLINE bool Visit::fitsDemand(int client) {
 }
 
 /** Whether the client declined resources on this agent that cover the shaped offer. */
-METE_NOINLINE bool Visit::isRefused(int client) const {
+METE_NOINLINE bool Visit::isRefused(int client) {
   const RefusalTable& refusals = tables_.refusals;
-  const Lots& lots = tables_.agents.lots(agent_);
-  for (int refusal = refusals.latest(agent_); refusal >= 0; refusal = refusals.previous(refusal)) {
-    if (!refusals.isRefusedBy(refusal, client)) continue;
-    if (refusals.contains(refusal, offering_.plain.data(), lots, offering_.lots.data())) return true;
+  Value offer = EMPTY;
+  bool isCovered = false;
+  for (int at = refusals.count(agent_) - 1; at >= 0 && !isCovered; at--) {
+    if (!refusals.isRefusedBy(agent_, at, client)) continue;
+
+    if (offer == EMPTY) offer = offering_.toValue(agent_);
+    isCovered = tables_.values.contains(refusals.value(agent_, at), offer);
   }
-  return false;
+
+  tables_.values.drop(offer);
+  return isCovered;
 }
 
 bool Visit::isExcluded(int client) const {
@@ -411,36 +413,40 @@ void Visit::count(int client) {
 /** Grants all that the agent has left. */
 void Visit::grantAll(int client) {
   const RoleTable& roles = tables_.roles;
-  tables_.grants.addWhole(client, agent_);
+  tables_.grants.add(client, agent_, tables_.agents.available(agent_), {});
   offering_.settleAll(agent_, roles.roles[roles.clients[client].role].topRole);
+  tables_.ledger.grantAll(client, agent_);
   count(client);
   anythingLeft_ = false;
 }
 
-/** Grants the shaped offer: removes it from the agent, and counts it in both sorters and quota. */
+/** Grants the shaped offer: moves it from the agent to the client, and counts it in both sorters and quota. */
 METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
   const Client& c = tables_.roles.clients[client];
   const Role& role = tables_.roles.roles[c.role];
-  const Lots& lots = tables_.agents.lots(agent_);
-  const bool isWhole = taskCut_.tasks.empty() && offering_.isWhole(agent_);
-  if (isWhole) {
-    tables_.grants.addWhole(client, agent_);
-  } else {
-    tables_.grants.addPartial(client, agent_, offering_.plain, offering_.lots, lots.size(), taskCut_.tasks);
-  }
-  offering_.settle(agent_, role.topRole, run_, isWhole);
+  offering_.settle(agent_, role.topRole);
+  book(client);
   count(client);
+
   if (stage_ == 1) {
     tables_.headroom.recount();
     if (role.roleNode >= 0 && !tables_.roles.isUnmet(c.role)) unmetNodes_[role.roleNode] = 0;
   }
-  for (size_t l = 0; l < lots.size(); l++) {
-    const EngineLot& lot = lots[l];
-    if (offering_.lots[l] <= 0 || (lot.flags & LotFlag::SHARED) == 0) continue;
-    tables_.holds.change(c.node, agent_, lot.descriptor, lot.kind, lot.amount, 1);
-    tables_.holds.change(role.roleNode, agent_, lot.descriptor, lot.kind, lot.amount, 1);
-  }
   anythingLeft_ = isWorthOffering();
+}
+
+/** Enters the shaped offer in the list of grants and in the ledger. */
+void Visit::book(int client) {
+  if (offering_.isWhole(agent_)) {
+    tables_.grants.add(client, agent_, tables_.agents.available(agent_), taskCut_.tasks);
+    tables_.ledger.grantAll(client, agent_);
+    return;
+  }
+
+  const Value granted = offering_.toValue(agent_);
+  tables_.grants.add(client, agent_, granted, taskCut_.tasks);
+  tables_.ledger.grant(client, agent_, granted);
+  tables_.values.drop(granted);
 }
 
 }  // namespace mete

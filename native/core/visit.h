@@ -15,7 +15,10 @@
 #include "core/demand.h"
 #include "core/division.h"
 #include "core/grants.h"
+#include "core/holdings.h"
+#include "core/ledger.h"
 #include "core/offering.h"
+#include "core/output.h"
 #include "core/quota_headroom.h"
 #include "core/ready_clients.h"
 #include "core/refusals.h"
@@ -23,7 +26,7 @@
 #include "core/shared_holds.h"
 #include "core/shuffle.h"
 #include "core/sorter_forest.h"
-#include "core/value_table.h"
+#include "core/values.h"
 
 namespace mete {
 
@@ -53,21 +56,27 @@ struct EngineTables {
   explicit EngineTables(const EngineOptions& options)
       : forest(options.kinds, options.incremental, options.hierarchicalRoles),
         roles(options.kinds),
-        agents(options.kinds),
+        agents(options.kinds, values),
         ready(forest, roles, demands),
-        refusals(options.kinds, values),
+        refusals(values),
         holds(forest),
-        headroom(roles, agents) {}
+        ledger(values, agents, holdings, roles, forest, holds),
+        headroom(roles, agents),
+        output(values),
+        grants(values, output) {}
 
+  ValueStore values;
   SorterForest forest;
   RoleTable roles;
   AgentTable agents;
   DemandTable demands;
   ReadyClients ready;
-  ValueTable values;
   RefusalTable refusals;
   SharedHolds holds;
+  HoldingTable holdings;
+  Ledger ledger;
   QuotaHeadroom headroom;
+  Output output;
   GrantList grants;
   Exclusions excluded;
 };
@@ -80,6 +89,10 @@ class Visit {
   bool isAllStated = false;
   std::vector<double> leastNeeded;
   Contention contention;
+
+  void beginCycle() {
+    if (!offering_.grantedShared.empty()) offering_.grantedShared.clear();
+  }
 
   /** False if the stage has no role to serve. */
   bool beginStage(double run, int stage, uint32_t salt);
@@ -108,7 +121,7 @@ class Visit {
   void shuffleClientsForWhole(int role, int root);
   bool takesWhole(int client);
   bool refusesWhole(int client);
-  bool coversWhole(int refusal, size_t at);
+  bool coversWhole(int at);
   bool wholeReaches(int minimum);
   Shuffle& shuffleOf(int role, int root);
   void walkClients(int role);
@@ -117,10 +130,11 @@ class Visit {
   bool shapeFor(int role, int client, int stage);
   bool shape(int role, int client, int stage);
   bool fitsDemand(int client);
-  bool isRefused(int client) const;
+  bool isRefused(int client);
   bool isExcluded(int client) const;
   void useUp(int client);
   void grant(int client);
+  void book(int client);
   void grantAll(int client);
   void count(int client);
 

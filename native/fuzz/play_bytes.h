@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <vector>
 
 #include "core/engine.h"
@@ -21,8 +22,15 @@ class BytePlayer {
     setUp();
     while (at_ < end_) {
       const int choice = below(16);
-      if (choice < 11) {
+      if (choice < 5) {
         writeOperation(1 + below(Op::END));
+      } else if (choice < 9) {
+        // An invalid operation ends its program, so these get their own.
+        flush();
+        writeOperation(Op::DEFINE_DESCRIPTOR + below(Op::END - Op::DEFINE_DESCRIPTOR));
+        flush();
+      } else if (choice < 11) {
+        returnHolding();
       } else if (choice < 14) {
         flush();
         refusing([this] { engine_.cycle(run_++, below(4) > 0); });
@@ -69,6 +77,10 @@ class BytePlayer {
   }
 
   void write(double number) { program_.push_back(number); }
+  void writeAll(std::initializer_list<double> numbers) { program_.insert(program_.end(), numbers); }
+
+  /** Usually one of the two ids that `setUp` has created. */
+  double knownId() { return below(8) > 0 ? below(2) : id(); }
 
   /** Usually a small id, sometimes an invalid one. */
   double id() {
@@ -89,7 +101,7 @@ class BytePlayer {
     for (int k = 0; k < kinds_; k++) write(amount());
   }
 
-  /** Creates the role tree, two roles with one client each, an agent and a value. */
+  /** Creates the role tree, two roles with one client each, descriptors, and two agents with resources. */
   void setUp() {
     for (const double number : {22.0, 0.0, 0.0, 3.0, 0.0, -1.0, 0.0, 1.0, 1.0}) write(number);
     for (int i = 0; i < 2; i++) {
@@ -101,7 +113,20 @@ class BytePlayer {
       for (const double number : {10.0, role, 1 + 3 * role, 2 + 3 * role, -1.0, 9.0}) write(number);
       for (const double number : {14.0, role, 3 + 3 * role, role, 0.0, 255.0, 0.0, -1.0}) write(number);
     }
-    for (const double number : {29.0, 0.0, 2.0, 1.0, 5.0, 16.0, 0.0, 1.0, 1.0, 0.0}) write(number);
+    flush();
+
+    for (const int flags : FLAGS) {
+      const double number = descriptors_++;
+      const double kind = kinds_ == 0 ? 0 : descriptors_ % kinds_;
+      const double role = (flags & LotFlag::RESERVED) == 0 ? -1 : 0;
+      const double unit = (flags & LotFlag::INDIVISIBLE) == 0 ? 1 : 300;
+      writeAll({Op::DEFINE_DESCRIPTOR, number, -1, kind, static_cast<double>(flags), role, unit, 1, number});
+    }
+    flush();
+
+    writeAll({Op::SET_AGENT, 0, 1, 1, 0, Op::SET_AGENT, 1, 2, 1, 0, Op::SET_AGENT_TOTALS});
+    writeValue();
+    writeAll({2, 0, 1});
     flush();
   }
 
@@ -160,13 +185,6 @@ class BytePlayer {
         write(below(8) > 0 ? 1 : 0);
         write(below(16));
         break;
-      case Op::SET_AVAILABLE:
-        writeAvailable();
-        break;
-      case Op::ADD_REFUSAL:
-        writeRefusal();
-        break;
-      case Op::SET_REFUSED:
       case Op::SET_EXCLUDED:
         writeNumbers(2, 0);
         write(below(2));
@@ -174,21 +192,11 @@ class BytePlayer {
       case Op::SET_MINIMUM:
         writeMinimum();
         break;
-      case Op::HOLD_SHARED:
       case Op::HOLD_SHARED_NODE:
         writeNumbers(3, 0);
         write(below(4));
         write(amount());
         write(below(5) - 2);
-        break;
-      case Op::RECOVER:
-        writeNumbers(2, 0);
-        write(below(4) - 1);
-        break;
-      case Op::COPY_AVAILABLE:
-        writeNumbers(1, 0);
-        write(2);
-        writeNumbers(2, 0);
         break;
       case Op::NAME_AGENTS:
         write(below(4));
@@ -209,39 +217,77 @@ class BytePlayer {
       case Op::SET_DEMAND:
         writeDemand();
         break;
-      case Op::DEFINE_VALUE:
-        writeValue();
-        break;
       default:
+        if (opcode >= Op::DEFINE_DESCRIPTOR) return writeLedgerOperands(opcode);
         writeNumbers(1, 0);
         break;
     }
   }
 
-  void writeAvailable() {
-    writeNumbers(1, 0);
-    vector();
-    const int count = below(4);
-    write(count);
-    for (int l = 0; l < count; l++) {
-      writeNumbers(1, 0);
-      write(below(4));
-      write(below(64));
-      write(below(4) - 1);
-      write(amount());
-      write(below(3) - 1);
+  void writeLedgerOperands(int opcode) {
+    switch (opcode) {
+      case Op::DEFINE_DESCRIPTOR:
+        return writeDescriptor();
+      case Op::SET_AGENT_TOTALS:
+        writeValue();
+        return writeAll({2, knownId(), knownId()});
+      case Op::ADD_HOLDING:
+        writeAll({knownId(), knownId(), 1});
+        return writeValue();
+      case Op::ADD_FILTER:
+        writeAll({knownId(), knownId()});
+        return writeValue();
+      case Op::ADD_UNCLAIMED:
+      case Op::WITHHOLD:
+      case Op::FIND_REFUSALS:
+        write(knownId());
+        return writeValue();
+      case Op::STAGE_VALUE:
+        return writeValue();
+      case Op::STAGE_RETURN:
+        return writeAll({knownId(), knownId(), knownId(), knownId()});
+      case Op::STAGE_USE:
+      case Op::END_FILTER:
+      case Op::READ_HOLDING:
+        return writeAll({knownId(), knownId()});
+      case Op::READ_MEMORY:
+        return;
+      default:
+        return write(knownId());
     }
   }
 
-  void writeRefusal() {
-    writeNumbers(2, 0);
-    vector();
-    const int count = below(3);
-    write(count);
-    for (int l = 0; l < count; l++) {
-      writeNumbers(1, 1);
-      write(below(3) - 1);
+  /** Stages all that a client holds on an agent, which random values would rarely hit, and usually releases it. */
+  void returnHolding() {
+    const double client = knownId();
+    const double agent = knownId();
+    flush();
+    writeAll({Op::RELEASE, 1, Op::READ_HOLDING, client, agent});
+    flush();
+
+    write(Op::STAGE_VALUE);
+    for (const double number : engine_.output()) write(number);
+    writeAll({Op::STAGE_RETURN, client, agent, 0, knownId()});
+    if (below(2) == 0) {
+      write(Op::STAGE_VALUE);
+      writeValue();
+      writeAll({Op::STAGE_USE, 0, 1});
     }
+    if (below(8) > 0) writeAll({Op::RELEASE, 0});
+    flush();
+  }
+
+  /** A variant, or a resource with any flags. Its key may equal that of another one. */
+  void writeDescriptor() {
+    write(descriptors_++);
+    if (below(2) == 0) return write(below(SAMPLES));
+
+    write(-1);
+    write(kinds_ == 0 ? 0 : below(kinds_));
+    write(below(128));
+    write(below(4) - 1);
+    write(1 + byte());
+    writeAll({1, id()});
   }
 
   void writeMinimum() {
@@ -274,12 +320,49 @@ class BytePlayer {
     }
   }
 
+  /** Lots of the descriptors of `setUp` in their order; rarely of another one, which may not suit the lot. */
   void writeValue() {
-    write(values_++);
-    const int count = 2 * below(4);
-    write(count);
-    for (int i = 0; i < count; i++) write(byte());
+    const size_t start = program_.size();
+    write(0);
+
+    const int chosen = byte();
+    for (int number = 0; number < SAMPLES; number++) {
+      if ((chosen >> number & 1) == 0) continue;
+
+      const int size = byte();
+      write(size < 248 ? number : id());
+      if ((FLAGS[number] & LotFlag::NON_SCALAR) != 0) {
+        writeRanges(1 + size % 3);
+      } else if ((FLAGS[number] & LotFlag::INDIVISIBLE) != 0) {
+        write(1 + size % 2);
+      } else {
+        write(size < 240 ? 100 * (1 + size % 16) : amount());
+      }
+    }
+    program_[start] = static_cast<double>(program_.size() - start - 1);
   }
+
+  void writeRanges(int count) {
+    write(-2 * count);
+    double next = below(16) > 0 ? 0 : 9007199254740980.0;
+    for (int i = 0; i < count; i++) {
+      const int shape = byte();
+      const double begin = next + shape % 3;
+      const double end = begin + shape / 3 % 5;
+      writeAll({begin, end});
+      next = end + 2;
+    }
+  }
+
+  /** The flags of the descriptors that `setUp` defines. */
+  static constexpr int SAMPLES = 7;
+  static constexpr int FLAGS[SAMPLES] = {0,
+                                         0,
+                                         LotFlag::NON_SCALAR,
+                                         LotFlag::RESERVED,
+                                         LotFlag::REVOCABLE,
+                                         LotFlag::INDIVISIBLE,
+                                         LotFlag::INDIVISIBLE | LotFlag::SHARED};
 
   const uint8_t* at_;
   const uint8_t* const end_;
@@ -287,7 +370,7 @@ class BytePlayer {
   Engine engine_;
   std::vector<double> program_;
   double run_ = 1;
-  int values_ = 1;
+  int descriptors_ = 0;
 };
 
 }  // namespace mete

@@ -67,11 +67,9 @@ TEST(Simd, HasTheResultsOfPlainLoopsForEveryLength) {
     copyAmounts(negated.data(), a.data(), count, -1);
     for (int k = 0; k < count; k++) expected[k] = -a[k];
     EXPECT_EQ(std::memcmp(negated.data(), expected.data(), count * sizeof(double)), 0);
-    EXPECT_FALSE(exceeds(a.data(), a.data(), count));
+    clearAmounts(negated.data(), count);
+    EXPECT_EQ(negated, std::vector<double>(count));
     for (int at = 0; at < count; at++) {
-      std::vector<double> more = a;
-      more[at] = 1e18;
-      EXPECT_TRUE(exceeds(more.data(), a.data(), count));
       std::vector<int32_t> found(count), enough;
       found.resize(findAtLeast(a.data(), count, a[at], found.data()));
       for (int k = 0; k < count; k++) {

@@ -56,7 +56,8 @@ TEST_F(EngineTest, RejectsInvalidPrograms) {
   EXPECT_EQ(length(NOT_A_NUMBER), "program length NaN is not within the operation buffer of 3");
   EXPECT_EQ(length(2), "operation 1 at 0 is cut off");
   EXPECT_EQ(apply({0}), "operation 0 at 0 is not an operation");
-  EXPECT_EQ(apply({Op::END}), "operation 42 at 0 is not an operation");
+  EXPECT_EQ(apply({Op::END}), "operation 62 at 0 is not an operation");
+  EXPECT_EQ(apply({18}), "operation 18 at 0 is not an operation");
   EXPECT_EQ(apply({1.5}), "operation 1.5 at 0 is not an operation");
   EXPECT_EQ(apply({NOT_A_NUMBER}), "operation NaN at 0 is not an operation");
   EXPECT_EQ(apply({1e300}), "operation 1e+300 at 0 is not an operation");
@@ -71,8 +72,22 @@ TEST_F(EngineTest, NamesTheOperationAndItsPosition) {
   EXPECT_EQ(apply({3, 0, -1, 1e19, 1, 1}), "operation 3 at 0 has a bad operand 10000000000000000000");
   EXPECT_EQ(apply({3, 0, -1, 0, 1, 1, 32, 0, -0.5}), "operation 32 at 6 has a bad usage -0.5");
   EXPECT_EQ(apply({24, 0}), "operation 24 at 0 names an unknown agent");
-  EXPECT_EQ(apply({29, 1, 0}), "operation 29 at 0 defines a value out of turn");
-  EXPECT_EQ(apply({29, 0, 3, 1, 2, 3}), "operation 29 at 0 has cut off values");
+  EXPECT_EQ(apply({42, 1, 0}), "operation 42 at 0 defines a descriptor out of turn");
+}
+
+TEST_F(EngineTest, RejectsMalformedValuesAndKeepsNone) {
+  EXPECT_EQ(apply({42, 0, -1, 0, 0, -1, 1, 0, 42, 1, -1, 1, LotFlag::NON_SCALAR, -1, 1, 0}), "accepted");
+  EXPECT_EQ(apply({48, 4, 0, 1}), "operation 48 at 0 is cut off");
+  EXPECT_EQ(apply({48, 3, 0, 1, 0}), "operation 48 at 0 has a cut off lot");
+  EXPECT_EQ(apply({48, 2, 2, 1}), "operation 48 at 0 has a bad operand 2");
+  EXPECT_EQ(apply({48, 2, 0, 0}), "operation 48 at 0 has a bad amount 0");
+  EXPECT_EQ(apply({48, 4, 1, -4, 1, 2, 4, 5}), "operation 48 at 0 has a bad operand -4");
+  EXPECT_EQ(apply({48, 3, 1, -1, 1}), "operation 48 at 0 has bad ranges");
+  EXPECT_EQ(apply({48, 4, 1, -2, 2, 1}), "operation 48 at 0 has bad ranges");
+  EXPECT_EQ(apply({48, 6, 1, -4, 1, 2, 3, 4}), "operation 48 at 0 has bad ranges");
+  EXPECT_EQ(apply({48, 4, 1, -2, 0, 9007199254740992.0}), "operation 48 at 0 has bad ranges");
+  EXPECT_EQ(apply({Op::READ_MEMORY}), "accepted");
+  EXPECT_EQ(engine.output()[0], 0);
 }
 
 TEST_F(EngineTest, ExecutesTheOperationsBeforeAnError) {
@@ -109,7 +124,7 @@ TEST_F(EngineTest, RejectsIdsFarBeyondTheTable) {
 
 TEST(Engine, WorksWithoutKinds) {
   Engine engine(checkOptions(0, 0, true, true, true, true));
-  const std::vector<double> program = {1, 3, 0, -1, 0, 1, 1, 3, 1, 0, 0, 2, 1, 8, 1, 1, 16, 0, 1, 1, 0, 18, 0, 0};
+  const std::vector<double> program = {1, 3, 0, -1, 0, 1, 1, 3, 1, 0, 0, 2, 1, 8, 1, 1, 16, 0, 1, 1, 0, 43, 0, 1, 0};
   engine.apply(program.data(), program.size(), static_cast<double>(program.size()));
   EXPECT_EQ(engine.cycle(1, true).count(), 0U);
   EXPECT_EQ(engine.sort(0).size(), 1U);

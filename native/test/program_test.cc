@@ -1,13 +1,14 @@
 /**
  * Replays programs recorded with the TypeScript engine (data/<name>.program, written by `npm run golden`) and expects
- * the same grants, orders, states, error messages and counters. test/allocator/native/golden-programs.ts describes the
- * format.
+ * the same outputs, grants, orders, states, error messages and counters. test/allocator/native/golden-programs.ts
+ * describes the format.
  */
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <span>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -37,17 +38,16 @@ std::string join(const char* name, const List& list) {
   return text.str();
 }
 
-std::string showGrants(const GrantList& list, int kinds) {
+std::string showGrants(const GrantList& list, std::span<const double> output) {
   std::ostringstream text;
   text << "grants " << list.count();
-  for (size_t g = 0; g < list.count(); g++) {
-    const int32_t* record = &list.records[g * GRANT_STRIDE];
-    text << '\n' << record[0] << ' ' << record[1] << ' ' << record[2];
-    if (record[2] == GRANT_WHOLE) continue;
-    const int length = kinds + 2 * record[2];
-    const int tasks = static_cast<int>(list.amounts[record[3] + length]);
-    for (int i = 0; i < length; i++) text << ' ' << exact(list.amounts[record[3] + i]);
-    for (int i = 1; i <= tasks; i++) text << ' ' << exact(list.amounts[record[3] + length + i]);
+  for (const Grant& grant : list.records) {
+    const int tasksAt = grant.offset + 1 + static_cast<int>(output[grant.offset]);
+    const int end = tasksAt + 1 + static_cast<int>(output[tasksAt]);
+    text << '\n' << grant.client << ' ' << grant.agent;
+    for (int at = grant.offset; at < end; at++) {
+      if (at != tasksAt) text << ' ' << exact(output[at]);
+    }
   }
   return text.str();
 }
@@ -72,15 +72,17 @@ class Replay {
   std::string run(const std::string& kind, const std::vector<double>& n) {
     if (kind == "engine") {
       const EngineOptions options = checkOptions(n[0], n[1], n[2] == 1, n[3] == 1, n[4] == 1, n[5] == 1);
-      kinds_ = options.kinds;
       engine_ = std::make_unique<Engine>(options);
       return "";
     }
     if (kind == "apply") {
       engine_->apply(n.data(), OPS_CAPACITY, static_cast<double>(n.size()));
-      return "ok";
+      return engine_->output().empty() ? "ok" : join("ok", engine_->output());
     }
-    if (kind == "cycle") return showGrants(engine_->cycle(n[0], n[1] == 1), kinds_);
+    if (kind == "cycle") {
+      const GrantList& grants = engine_->cycle(n[0], n[1] == 1);
+      return showGrants(grants, engine_->output());
+    }
     if (kind == "sort") return join("sorted", engine_->sort(n[0]));
     if (kind == "shuffle") return join("shuffled", engine_->shuffle(n[0], n[1]));
     if (kind == "quota") return join("left", engine_->readQuota(n[0]));
@@ -95,7 +97,6 @@ class Replay {
   }
 
   std::unique_ptr<Engine> engine_;
-  int kinds_ = 0;
 };
 
 void replay(const std::filesystem::path& path) {

@@ -9,7 +9,7 @@
 #include "core/refusals.h"
 #include "core/role_table.h"
 #include "core/shared_holds.h"
-#include "core/value_table.h"
+#include "test/sample_values.h"
 
 namespace mete {
 namespace {
@@ -77,81 +77,65 @@ TEST(RoleTable, OneAlternativeOfAMinimumIsEnough) {
   EXPECT_TRUE(roles.reachesMinimum(3, sums));
 }
 
-EngineLot lotOf(int kind, int flags, double amount, int descriptor = 0, int value = -1) {
-  EngineLot lot{};
-  lot.kind = kind;
-  lot.flags = static_cast<uint8_t>(flags);
-  lot.amount = amount;
-  lot.descriptor = descriptor;
-  lot.role = -1;
-  lot.value = value;
-  return lot;
-}
+using AgentTableTest = SampleValues;
 
-TEST(AgentTable, HeadroomCountsResourcesUnderQuota) {
-  AgentTable agents(2);
-  const double plain[] = {10, 20};
-  std::vector<EngineLot> lots = {lotOf(0, 0, 5), lotOf(1, LotFlag::RESERVED, 7), lotOf(1, LotFlag::INDIVISIBLE, 1)};
+TEST_F(AgentTableTest, HeadroomCountsResourcesUnderQuota) {
   agents.setAgent(3, 1, true, 0);
-  agents.setAvailable(3, plain, lots);
-  EXPECT_EQ(agents.headroom, (std::vector<double>{15, 21}));
+  agents.setAvailable(3, make({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, DISK, 2}));
+  EXPECT_EQ(agents.headroom, (Numbers{15, 40}));
   EXPECT_TRUE(agents.agents[3].indivisible);
-  EXPECT_FALSE(agents.agents[3].uniform);
-  EXPECT_EQ(agents.lots(3).size(), 3U);
+  EXPECT_FALSE(agents.isUniform(3));
+  EXPECT_EQ(agents.lots(3).size(), 4U) << "each indivisible copy is a lot";
+
+  agents.setAvailable(3, EMPTY);
   agents.removeAgent(3);
-  EXPECT_EQ(agents.headroom, (std::vector<double>{0, 0}));
+  EXPECT_EQ(agents.headroom, (Numbers{0, 0}));
   EXPECT_FALSE(agents.exists(3));
   EXPECT_FALSE(agents.hasAnything(3));
+  EXPECT_EQ(values.count(), 0U);
 }
 
-TEST(AgentTable, CopiesShareLotsUntilOneChanges) {
-  AgentTable agents(2);
-  const double plain[] = {10, 20};
-  for (int agent = 0; agent < 3; agent++) agents.setAgent(agent, agent, true, 0);
-  agents.setAvailable(0, plain, {lotOf(0, 0, 5)});
-  agents.copyAvailable(0, 1);
-  agents.copyAvailable(0, 2);
-  EXPECT_EQ(&agents.lots(1), &agents.lots(0));
-  EXPECT_EQ(agents.headroom, (std::vector<double>{45, 60}));
-  agents.take(1, {1, 0}, {2});
-  agents.setAvailable(2, plain, {lotOf(0, 0, 9)});
-  EXPECT_EQ(agents.lots(0)[0].amount, 5);
+TEST_F(AgentTableTest, AgentsShareAValueUntilOneChanges) {
+  const Value shared = make({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5});
+  for (int agent = 0; agent < 3; agent++) {
+    agents.setAgent(agent, agent, true, 0);
+    agents.setAvailable(agent, values.keep(shared));
+  }
+  EXPECT_EQ(agents.headroom, (Numbers{45, 60}));
+  EXPECT_EQ(agents.lots(1)[0].amount, 5);
+
+  agents.shrink(1, values.minus(shared, make({CPUS, 1, SPECIAL_CPUS, 2})));
+  agents.setAvailable(2, make({SPECIAL_CPUS, 9}));
   EXPECT_EQ(agents.lots(1)[0].amount, 3);
+  EXPECT_EQ(agents.lots(0)[0].amount, 5);
   EXPECT_EQ(agents.lots(2)[0].amount, 9);
   EXPECT_EQ(agents.free(0, 1), 12);
 }
 
-TEST(AgentTable, RemembersWhatWasTakenAsAWhole) {
-  AgentTable agents(2);
-  const double plain[] = {10, 20};
-  const auto setAvailable = [&] {
-    std::vector<EngineLot> lots = {lotOf(0, 0, 5), lotOf(1, LotFlag::RESERVED, 7), lotOf(1, LotFlag::NON_SCALAR, 3)};
-    agents.setAvailable(0, plain, lots);
-  };
+TEST_F(AgentTableTest, WhatWasTakenAsAWholeCanComeBack) {
+  const Value whole = make({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, PORTS, -2, 1, 3});
   agents.setAgent(0, 1, true, 0);
-  setAvailable();
-  EXPECT_FALSE(agents.recover(0));
+  agents.setAvailable(0, values.keep(whole));
   agents.takeAll(0);
   EXPECT_FALSE(agents.hasAnything(0));
-  EXPECT_EQ(agents.headroom, (std::vector<double>{0, 0}));
-  EXPECT_TRUE(agents.recover(0));
-  EXPECT_EQ(agents.headroom, (std::vector<double>{15, 20}));
-  std::vector<double> all(2);
-  std::vector<double> governed(2);
-  agents.sum(0, -1, all, governed);
-  EXPECT_EQ(all, (std::vector<double>{-15, -27}));
-  EXPECT_EQ(governed, (std::vector<double>{-15, -20}));
+  EXPECT_EQ(agents.headroom, (Numbers{0, 0}));
+
+  agents.setAvailable(0, whole);
+  EXPECT_EQ(agents.headroom, (Numbers{15, 20}));
+  Numbers all(2), governed(2);
+  agents.sum(0, all, governed);
+  EXPECT_EQ(all, (Numbers{15, 27}));
+  EXPECT_EQ(governed, (Numbers{15, 20}));
+
   agents.takeAll(0);
-  setAvailable();
-  EXPECT_FALSE(agents.recover(0)) << "new resources replace those that were taken";
-  EXPECT_EQ(agents.headroom, (std::vector<double>{15, 20}));
+  agents.setAvailable(0, make({CPUS, 1}));
+  EXPECT_EQ(agents.headroom, (Numbers{1, 0})) << "new resources replace those that were taken";
+  EXPECT_EQ(values.count(), 1U);
 }
 
-TEST(AgentTable, OnlyAgentsWithSomethingToOfferAreOpen) {
-  AgentTable agents(1);
-  const double plain[] = {1};
+TEST_F(AgentTableTest, OnlyAgentsWithSomethingToOfferAreOpen) {
   for (int agent = 0; agent < 4; agent++) agents.setAgent(agent, agent, agent != 2, 0);
-  for (int agent = 0; agent < 3; agent++) agents.setAvailable(agent, plain, {});
+  for (int agent = 0; agent < 3; agent++) agents.setAvailable(agent, make({CPUS, 1}));
   EXPECT_EQ(agents.open.size(), 2U);
 
   agents.closeAll();
@@ -167,85 +151,49 @@ TEST(AgentTable, OnlyAgentsWithSomethingToOfferAreOpen) {
   EXPECT_FALSE(agents.hasSkipped());
 }
 
-TEST(ValueTable, ContainsRangesAndItself) {
-  ValueTable values;
-  const std::vector<std::vector<double>> contents = {{1, 5, 8, 9}, {2, 3, 8, 8}, {4, 6}, {}};
-  for (const auto& content : contents) values.define(content);
-  EXPECT_EQ(values.size(), 4);
-  EXPECT_TRUE(values.contains(0, 1));
-  EXPECT_FALSE(values.contains(1, 0));
-  EXPECT_FALSE(values.contains(0, 2));
-  EXPECT_TRUE(values.contains(2, 3));
-  EXPECT_FALSE(values.contains(3, 2));
-  EXPECT_TRUE(values.contains(-1, -1));
-  EXPECT_FALSE(values.contains(-1, 3));
-  EXPECT_FALSE(values.contains(0, -1));
-}
-
-class RefusalTest : public testing::Test {
+class RefusalTest : public SampleValues {
  protected:
-  RefusalTest() {
-    const double ports[] = {1, 5};
-    const double more[] = {0, 9};
-    values.define(ports);
-    values.define(more);
+  RefusalTest() { refusals.reserve(1000); }
+
+  bool hasFilter(int refusal, int client) const {
+    return refusals.isRefusedBy(refusals.agentOf(refusal), refusals.placeOf(refusal), client);
   }
 
-  ValueTable values;
-  RefusalTable refusals{1, values};
+  RefusalTable& refusals = tables.refusals;
 };
 
-TEST_F(RefusalTest, ARowHasABitForEachClient) {
-  const double plain[] = {3};
+TEST_F(RefusalTest, ARefusalHasTheClientsThatDeclinedItsValue) {
   for (int refusal = 0; refusal < 20; refusal++) {
-    std::vector<RefusedLot> lots;
-    refusals.add(refusal, refusal % 2, plain, lots);
+    EXPECT_EQ(refusals.addFilter(1, refusal % 2, make({CPUS, 1.0 + refusal})), refusal);
   }
   for (const int client : {0, 31, 32, 127, 128, 5000}) {
-    refusals.setRefused(7, client, true);
-    EXPECT_TRUE(refusals.isRefusedBy(7, client));
-    EXPECT_FALSE(refusals.isRefusedBy(6, client));
-    EXPECT_FALSE(refusals.isRefusedBy(8, client));
+    EXPECT_EQ(refusals.addFilter(client, 1, make({CPUS, 8})), 7);
+    EXPECT_TRUE(hasFilter(7, client));
+    EXPECT_FALSE(hasFilter(6, client));
+    EXPECT_FALSE(hasFilter(8, client));
   }
-  EXPECT_TRUE(refusals.isRefusedBy(7, 31)) << "rows keep their bits when they grow";
-  refusals.setRefused(7, 31, false);
-  EXPECT_FALSE(refusals.isRefusedBy(7, 31));
-  EXPECT_FALSE(refusals.isRefusedBy(7, 1 << 23));
-  refusals.remove(7);
+  EXPECT_TRUE(hasFilter(7, 31)) << "sets keep their members when they grow";
+  EXPECT_TRUE(refusals.endFilter(7, 31));
+  EXPECT_FALSE(refusals.endFilter(7, 31));
+  EXPECT_FALSE(hasFilter(7, 31));
+  EXPECT_FALSE(hasFilter(7, 1 << 23));
+
+  for (const int client : {0, 1, 32, 127, 128, 5000}) refusals.endFilter(7, client);
   EXPECT_FALSE(refusals.exists(7));
-  int left = 0;
-  for (int refusal = refusals.latest(1); refusal >= 0; refusal = refusals.previous(refusal)) left++;
-  EXPECT_EQ(left, 9);
-  EXPECT_EQ(refusals.latest(900), -1);
+  EXPECT_EQ(refusals.count(1), 9);
+  EXPECT_EQ(refusals.count(900), 0);
+  EXPECT_EQ(refusals.addFilter(1, 900, make({CPUS, 8})), 7) << "numbers are reused";
 }
 
-TEST_F(RefusalTest, ContainsSmallerOffers) {
-  const double refused[] = {3};
-  const double less[] = {2};
-  const double more[] = {4};
-  std::vector<RefusedLot> lots = {{50, 1, -1}, {9, 2, 1}, {10, 3, -1}};
-  refusals.add(0, 0, refused, lots);
-  const std::vector<EngineLot> offered = {lotOf(0, 0, 0, 1), lotOf(0, LotFlag::NON_SCALAR, 0, 2, 0),
-                                          lotOf(0, LotFlag::INDIVISIBLE, 0, 3), lotOf(0, 0, 0, 4)};
-  const auto contains = [&](const double* plain, std::vector<double> amounts) {
-    return refusals.contains(0, plain, offered, amounts.data());
-  };
-  EXPECT_TRUE(contains(less, {50, 5, 10, 0}));
-  EXPECT_FALSE(contains(more, {0, 0, 0, 0}));
-  EXPECT_FALSE(contains(less, {51, 0, 0, 0}));
-  EXPECT_FALSE(contains(less, {0, 0, 9, 0})) << "indivisible lots must be equal";
-  EXPECT_FALSE(contains(less, {0, 0, 0, 1})) << "nothing of this kind was refused";
-}
-
-TEST_F(RefusalTest, EqualIndivisibleLotsAreMatchedOneByOne) {
-  const double plain[] = {0};
-  std::vector<RefusedLot> lots = {{5, 1, -1}, {7, 1, -1}};
-  refusals.add(0, 0, plain, lots);
-  const EngineLot disk = lotOf(0, LotFlag::INDIVISIBLE, 0, 1);
-  const double different[] = {5, 7};
-  const double same[] = {5, 5};
-  EXPECT_TRUE(refusals.contains(0, plain, {disk, disk}, different));
-  EXPECT_FALSE(refusals.contains(0, plain, {disk, disk}, same));
+TEST_F(RefusalTest, TheLastFilterFreesTheValue) {
+  const Value value = make({CPUS, 1});
+  for (int i = 0; i < 2; i++) refusals.addFilter(4, 0, value);
+  values.drop(value);
+  refusals.endFilter(0, 4);
+  EXPECT_TRUE(hasFilter(0, 4));
+  EXPECT_EQ(values.count(), 1U);
+  refusals.endFilter(0, 4);
+  EXPECT_EQ(values.count(), 0U);
 }
 
 TEST(SharedHolds, CopiesCountOncePerNode) {
@@ -272,21 +220,33 @@ TEST(SharedHolds, CopiesCountOncePerNode) {
   EXPECT_EQ(amounts(), (std::vector<double>{0, -50, 50}));
 }
 
-TEST(GrantList, WritesWholeAndPartialGrants) {
-  GrantList grants;
-  grants.addWhole(1, 2);
-  grants.addPartial(3, 4, {5, 6}, {0, 7, 9}, 2, {3, 0});
-  grants.addPartial(3, 5, {8, 8}, {}, 0, {});
-  EXPECT_EQ(grants.count(), 3U);
-  EXPECT_EQ(grants.records, (std::vector<int32_t>{1, 2, -1, 0, 3, 4, 1, 0, 3, 5, 0, 7}));
-  EXPECT_EQ(grants.amounts, (std::vector<double>{5, 6, 1, 7, 2, 3, 0, 8, 8, 0}));
+using GrantListTest = SampleValues;
+
+TEST_F(GrantListTest, WritesAValueOnceInACycleUnlessItHasTasks) {
+  GrantList& grants = tables.grants;
+  const auto records = [&grants] {
+    std::vector<int32_t> all;
+    for (const Grant& one : grants.records) all.insert(all.end(), {one.client, one.agent, one.value, one.offset});
+    return all;
+  };
+  const Value value = make({CPUS, 5});
+  grants.add(1, 2, value, {});
+  grants.add(3, 4, value, Numbers{3, 0});
+  grants.add(3, 5, value, {});
+  EXPECT_EQ(records(), (std::vector<int32_t>{1, 2, 0, 0, 3, 4, 1, 4, 3, 5, 0, 0}));
+  EXPECT_EQ(tables.output.numbers, (Numbers{2, CPUS, 5, 0, 2, CPUS, 5, 2, 3, 0}));
+
   grants.clear();
   EXPECT_EQ(grants.count(), 0U);
+  grants.add(1, 2, make({MEM, 6}), {});
+  grants.add(1, 3, value, {});
+  EXPECT_EQ(records(), (std::vector<int32_t>{1, 2, 0, 0, 1, 3, 1, 4}));
 }
 
 TEST(QuotaHeadroom, SurplusIsWhatNoGuaranteeNeeds) {
   RoleTable roles(1);
-  AgentTable agents(1);
+  ValueStore values;
+  AgentTable agents(1, values);
   QuotaHeadroom headroom(roles, agents);
   const double quota[] = {4, NO_LIMIT};
   roles.setRole(0, -1, -1, -1, 0);

@@ -59,12 +59,13 @@ void checkOrder(int count, int step, bool isPermuted) {
   const EngineOptions options{.kinds = 1};
   EngineTables tables(options);
   AgentTable& agents = tables.agents;
-  const double plain[] = {1};
+  const double lots[] = {0, 1};
+  tables.values.descriptors.add({1, 0, 0, -1, 0}, {});
   std::vector<int> expected;
   for (int agent = 0; agent < count; agent++) {
     agents.setAgent(agent, 3 * agent, true, agent % 7 == 0 ? GPU_BAR : 0);
     if (agent % step != 0) continue;
-    agents.setAvailable(agent, plain, {});
+    agents.setAvailable(agent, tables.values.make(lots, lots + 2));
     expected.push_back(agent);
   }
 

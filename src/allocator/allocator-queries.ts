@@ -4,7 +4,7 @@ import { agentOf, frameworkOf } from './checks/checks.js';
 import type { EngineCounters } from './engine/engine.js';
 import * as frameworks from './roles/frameworks.js';
 import * as inverse from './offers/inverse-offers.js';
-import { settleDeclines } from './offers/untouched-offers.js';
+import { Returns } from './offers/returns.js';
 import { collectMetrics, collectRunTimes } from './metrics.js';
 import type { InverseOfferResponse } from './model.js';
 import { isPlanning, plannedStartOf, type PlannedStartView } from './scheduler/views/view.js';
@@ -25,12 +25,15 @@ import { sampleWaiting, type WaitingClient, type WaitSample } from './explain/wa
 import { explainWaiting, type WaitVerdict } from './explain/why.js';
 
 export abstract class AllocatorQueries {
-  /** `unsettled`: the state, in which declines may be pending. Only further declines may use it as it is. */
-  protected constructor(protected readonly unsettled: AllocatorState) {}
+  protected readonly returns: Returns;
+
+  protected constructor(state: AllocatorState) {
+    this.returns = new Returns(state);
+  }
 
   protected get state(): AllocatorState {
-    settleDeclines(this.unsettled);
-    return this.unsettled;
+    this.returns.settle();
+    return this.returns.state;
   }
 
   /** The engine in use: 'native' or 'typescript'. */

@@ -23,7 +23,8 @@ import { addAgent, addAgents } from './agents/new-agents.js';
 import * as operations from './offers/allocated-resources.js';
 import { AllocatorQueries } from './allocator-queries.js';
 import { CallChecks } from './checks/call-checks.js';
-import { checkId, checkTime } from './checks/checks.js';
+import { checkId, checkResources, checkTime } from './checks/checks.js';
+import { checkEndedTasks, checkLaunchedTasks, isListLike } from './checks/task-columns.js';
 import type { Verdict } from './engine/explaining-visit.js';
 import { explainingEngine, type Explanation, nameVerdicts } from './explain/explain.js';
 import * as frameworks from './roles/frameworks.js';
@@ -51,12 +52,14 @@ import type {
   AgentUpdate,
   Allocation,
   DemandRequest,
+  EndedTasks,
   ExpectedEnd,
   Filters,
   FrameworkOptions,
   FrameworkUpdate,
   HeldResources,
   InverseOfferResponse,
+  LaunchedTasks,
   OfferRows,
   PlainDemandRequest,
   ReturnedOffer,
@@ -70,9 +73,9 @@ import * as quota from './roles/quota.js';
 import type { Quota } from './roles/role-tree.js';
 import { OfferColumns } from './offers/offer-rows.js';
 import { OptimisticCalls } from './offers/optimistic-calls.js';
-import { recoverOffers, recoverRows } from './offers/returned-offers.js';
+import { answerRows } from './offers/answered-rows.js';
+import { recoverOffers, recoverResources, recoverRows, releaseTasks } from './offers/returned-offers.js';
 import { SteeringCalls } from './offers/steering-calls.js';
-import { beginDeclines, takeBack, untouchedAgent } from './offers/untouched-offers.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
 import { optionsFor, restoreInto } from './snapshot/snapshot.js';
@@ -85,6 +88,15 @@ import type { AwaitedFrameworks } from './filters/windows.js';
 function closed(): never {
   const detail = { field: 'allocator', value: 'closed', reason: 'close() was called', hint: 'create a new allocator' };
   throw new MeteError('UNAVAILABLE', detail);
+}
+
+function checkRows(offers: OfferRows, rows: ArrayLike<number> | null): asserts offers is OfferColumns {
+  if (!(offers instanceof OfferColumns)) {
+    throw invalid('offers', offers, 'it is not a table of offers', 'give the result of runRows or allocateRows');
+  }
+  if (rows !== null && !isListLike(rows)) {
+    throw invalid('rows', rows, 'it is not a list', 'give a list of row numbers, or null for all');
+  }
 }
 
 export class HierarchicalAllocator extends AllocatorQueries {
@@ -110,25 +122,25 @@ export class HierarchicalAllocator extends AllocatorQueries {
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */
   run(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return runs.runRows(this.state, atMs, awaited).toAllocation();
+    return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited)).toAllocation();
   }
 
   /** As `run`, with the offers as rows. */
   runRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return runs.runRows(this.state, atMs, awaited);
+    return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited));
   }
 
   /** Runs a batch over all agents at `atMs`, regardless of the timer; the next batch is one interval later. */
   allocate(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return runs.allocate(this.state, atMs, awaited);
+    return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited)).toAllocation();
   }
 
   /** As `allocate`, with the offers as rows. */
   allocateRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return runs.allocateRows(this.state, atMs, awaited);
+    return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited));
   }
 
   /**
@@ -272,35 +284,46 @@ export class HierarchicalAllocator extends AllocatorQueries {
   ): void {
     checkFilters(filters);
     checkFlag('isUnused', isUnused);
-    const { unsettled } = this;
-    const index = this.isClosed ? -1 : untouchedAgent(unsettled, frameworkId, agentId, role, resources);
-    if (index >= 0) {
-      beginDeclines(unsettled, operations.filterDeadlineMs(unsettled, filters));
-      takeBack(unsettled, index);
-      return;
-    }
     checkId('frameworkId', frameworkId);
     checkId('agentId', agentId);
     checkText('role', role);
-    operations.recoverResources(this.state, frameworkId, agentId, role, resources, filters, isUnused);
+    checkResources('resources', resources);
+    recoverResources(this.returns, { frameworkId, agentId, role, resources }, filters, isUnused);
   }
 
   /** Recovers unused offers, all or none; as `recoverResources` for each of them, but faster. Throws NOT_HELD. */
   recoverOffers(offers: readonly ReturnedOffer[], filters: Filters | null = null): void {
     checkFilters(filters);
-    recoverOffers(this.state, offers, filters);
+    recoverOffers(this.returns, offers, filters);
   }
 
   /** As `recoverOffers` for rows of `runRows` or `allocateRows`; null: all rows. Throws NOT_HELD. */
   recoverRows(offers: OfferRows, rows: ArrayLike<number> | null = null, filters: Filters | null = null): void {
-    if (!(offers instanceof OfferColumns)) {
-      throw invalid('offers', offers, 'it is not a table of offers', 'give the result of runRows or allocateRows');
-    }
-    if (rows !== null && !(typeof rows === 'object' && Number.isInteger(rows.length) && rows.length >= 0)) {
-      throw invalid('rows', rows, 'it is not a list', 'give a list of row numbers, or null for all');
-    }
+    checkRows(offers, rows);
     checkFilters(filters);
-    recoverRows(this.state, offers, rows, filters);
+    recoverRows(this.returns, offers, rows, filters);
+  }
+
+  /**
+   * Answers rows of offers (null: all), all or none. Their frameworks keep what the tasks use, and the rest is recovered
+   * as by `recoverRows`. Throws NOT_HELD, which names the row or the task.
+   */
+  answerRows(
+    offers: OfferRows,
+    rows: ArrayLike<number> | null,
+    tasks: LaunchedTasks,
+    filters: Filters | null = null,
+  ): void {
+    checkRows(offers, rows);
+    checkLaunchedTasks(tasks);
+    checkFilters(filters);
+    answerRows(this.returns, offers, rows, tasks, filters);
+  }
+
+  /** Recovers ended tasks, all or none; as `recoverResources` for each, but faster. Throws NOT_HELD, naming the task. */
+  releaseTasks(tasks: EndedTasks): void {
+    checkEndedTasks(tasks);
+    releaseTasks(this.returns, tasks);
   }
 
   /** Suppresses offers in these roles (all if none is named) until they are revived. Filters stay. */
@@ -406,7 +429,10 @@ export class HierarchicalAllocator extends AllocatorQueries {
     if (this.isClosed) return;
     this.isClosed = true;
     this.state.program.engine.close();
-    // Every call with an effect needs the program.
-    Object.defineProperty(this.state, 'program', { get: () => closed() });
+
+    // Every call with an effect needs the program or the ledger.
+    Object.defineProperty(this.state, 'program', { get: closed });
+    Object.defineProperty(this.state, 'ledger', { get: closed });
+    Object.defineProperty(this.state.agents, 'ledger', { get: closed });
   }
 }

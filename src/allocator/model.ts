@@ -177,8 +177,8 @@ export interface Allocation {
 }
 
 /**
- * The same as a table: an offer is a row from 0 to below `count`. Reading a field creates no object, and the table does
- * not change. Other rows throw INVALID_ARGUMENT.
+ * The same as a table: an offer is a row from 0 to below `count`. Only `resources` and `offer` create objects, and
+ * the table does not change. Other rows throw INVALID_ARGUMENT.
  */
 export interface OfferRows {
   readonly count: number;
@@ -188,10 +188,31 @@ export interface OfferRows {
   agentId(row: number): string;
   /** Equal offers usually have the same object, so it can be the key of a cache. */
   resources(row: number): Resources;
+  /** Whether the offer has these resources, and this unreserved port (-1: none). */
+  contains(row: number, resources: Resources, port?: number): boolean;
   gang(row: number): number | undefined;
   planned(row: number): PlannedOffer | undefined;
   /** A new object with all fields. */
   offer(row: number): AllocatorOffer;
+}
+
+/** Tasks in columns, with one entry for each task. */
+export interface TaskColumns {
+  /** Tasks of one size can share one object. */
+  readonly resources: ArrayLike<Resources>;
+  /** An unreserved port that the task takes besides; -1: none. */
+  readonly ports?: ArrayLike<number> | undefined;
+}
+
+/** Tasks that start on rows of offers. A row may have several. */
+export interface LaunchedTasks extends TaskColumns {
+  readonly rows: ArrayLike<number>;
+}
+
+export interface EndedTasks extends TaskColumns {
+  readonly frameworkIds: ArrayLike<string>;
+  readonly agentIds: ArrayLike<string>;
+  readonly roles: ArrayLike<string>;
 }
 
 export interface Filters {

@@ -11,7 +11,6 @@ import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs 
 import { CycleVisits } from './offers/cycle-visits.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
-import type { Allocation } from './model.js';
 import { addOpenOffers, type OpenOffers } from './scheduler/pass/open-offers.js';
 import { type PassResult, runPass } from './scheduler/pass/pass.js';
 import type { Phase } from './scheduler/pass/scan.js';
@@ -47,10 +46,6 @@ export function runRows(state: AllocatorState, atMs: number, awaited = NO_FRAMEW
   expireGathering(state, { dueMs: now, generation: ALL_GENERATIONS });
   growWindows(state, awaited);
   return offers;
-}
-
-export function allocate(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): Allocation {
-  return allocateRows(state, atMs, awaited).toAllocation();
 }
 
 /** Runs a batch over all agents at `atMs`, regardless of the timer. */

@@ -5,18 +5,19 @@ import { CapabilitySets } from './agents/agent-fields.js';
 import { AgentColumns } from './agents/agent-columns.js';
 import type { AgentRecord } from './agents/agent-record.js';
 import { AgentSet } from './engine/agent-set.js';
-import { CachedArithmetic } from './agents/cached-arithmetic.js';
+import { SharedValues } from './agents/shared-values.js';
 import { Encoding } from './program/encoding.js';
 import type { EngineFactory } from './engine/engine.js';
 import { type GangTable, noGangs } from './demand/gang-table.js';
 import { checkOptions } from './checks/input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
 import type { OfferConstraintLimits } from './filters/offer-constraints.js';
-import { Declines, OfferFilters } from './filters/offer-filters.js';
+import { OfferFilters } from './filters/offer-filters.js';
 import type { Steer } from './offers/steered-cycle.js';
 import { checkedKey, type CustomSorter, isCustomSorter } from './roles/custom-sorter.js';
 import { PLAN_ORDERS, type PlanOrder } from './scheduler/model.js';
 import { SchedulerTable } from './scheduler/table.js';
+import { EngineLedger } from './program/ledger.js';
 import { EngineProgram } from './program/program.js';
 import { ClientColumns } from './roles/client-columns.js';
 import { RoleTree } from './roles/role-tree.js';
@@ -105,15 +106,14 @@ export interface AllocatorState {
   readonly settings: Settings;
   program: EngineProgram;
   encoding: Encoding;
-  readonly arithmetic: CachedArithmetic;
+  ledger: EngineLedger;
+  readonly sharedValues: SharedValues;
   readonly nodeIds: Ids;
   readonly agentIds: Ids;
   readonly clientIds: Ids;
   roleSorter: SorterTree;
   readonly roleTree: RoleTree;
   filters: OfferFilters;
-  /** Untouched offers that were recovered and are not settled yet. */
-  readonly declines: Declines;
   readonly windows: OfferWindows<Client>;
   /** During a run of a master: directs the visits of each cycle. */
   steer: Steer | null;
@@ -279,10 +279,12 @@ export function roomFor(kinds: number): number {
 export function createState(options: AllocatorOptions): AllocatorState {
   const settings = settingsOf(options);
   const program = newProgram(settings, initialKinds(settings), (): string[] => encoding.kindNames());
-  const encoding = new Encoding(program);
+  const sharedValues = new SharedValues();
+  const encoding = new Encoding(program, sharedValues);
   const nodeIds = new Ids();
   const clients = new ClientColumns();
-  const agents = new AgentColumns(clients);
+  const ledger = new EngineLedger(program, encoding.codec, clients);
+  const agents = new AgentColumns(ledger);
   const state: AllocatorState = {
     settings,
     program,
@@ -292,12 +294,12 @@ export function createState(options: AllocatorOptions): AllocatorState {
     clientIds: new Ids(),
     roleSorter: new SorterTree(program, nodeIds, true),
     roleTree: new RoleTree(),
-    filters: new OfferFilters(program, encoding, agents),
-    declines: new Declines(),
+    filters: new OfferFilters(ledger, agents, clients),
     windows: new OfferWindows(settings.firstOffers),
     steer: null,
     usage: settings.roleSorter === 'usage' ? newUsageTable(settings.usageHalfLifeMs) : null,
-    arithmetic: new CachedArithmetic(),
+    ledger,
+    sharedValues,
     agents,
     capabilitySets: new CapabilitySets(),
     frameworks: new Map(),

@@ -5,7 +5,6 @@ import type { Resources } from '../resources/resources.js';
 import { copyUsed } from './agents/agent-fields.js';
 import type { AgentRecord } from './agents/agent-record.js';
 import { stateOf } from './demand/demand.js';
-import { heldBy } from './offers/holdings.js';
 import type { DemandState, FrameworkRecord, Unavailability } from './model.js';
 import { isWhitelisted, sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
@@ -71,8 +70,8 @@ export function viewFramework(state: AllocatorState, framework: FrameworkRecord)
   const held: { agentId: string; role: string; resources: Resources }[] = [];
   for (const agent of state.agents.values()) {
     for (const client of framework.clients.values()) {
-      const resources = heldBy(agent, client);
-      if (resources !== undefined) held.push({ agentId: agent.id, role: client.role.name, resources });
+      const resources = agent.heldBy(client);
+      if (!resources.isEmpty) held.push({ agentId: agent.id, role: client.role.name, resources });
     }
   }
   const demand = new Map<string, readonly DemandState[]>();

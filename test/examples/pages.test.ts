@@ -26,6 +26,7 @@ const PAGES = [
   ['node/in-process.md', 'in-process.ts'],
   ['node/allocator.md', 'library.ts'],
   ['node/rows.md', 'rows.ts'],
+  ['node/rows.md', 'rows-in-use.ts'],
   ['node/testing.md', 'testing.ts'],
   ['node/testing.md', 'testing-calls.ts'],
 ];

@@ -1,5 +1,5 @@
 /** An engine with many clients, of which the last in the order asks for offers. */
-import { type EngineFactory, GRANT_STRIDE } from '../../../src/allocator/engine/engine.js';
+import { type EngineFactory, GRANT_STRIDE, GrantField } from '../../../src/allocator/engine/engine.js';
 import { NodeState } from '../../../src/allocator/engine/opcodes.js';
 import { EngineProgram } from '../../../src/allocator/program/program.js';
 
@@ -20,15 +20,15 @@ const ROOM = 8;
 
 /** Cpus and memory. */
 const WHOLE = [16_000, 64_000];
-const REST = [0, 10];
+
+/** Values in packed form: the whole agent, and a rest of memory. */
+const PACKED_WHOLE = Float64Array.of(4, 0, 16_000, 1, 64_000);
+const PACKED_REST = Float64Array.of(2, 1, 10);
 const TASK = [[0, 1000]] as const;
 
 export class Crowd {
   readonly program: EngineProgram;
   private run = 0;
-  private readonly clients = new Int32Array(ROOM);
-  private readonly agents = new Int32Array(ROOM);
-  private readonly noRefusals = new Int32Array(ROOM).fill(-1);
 
   constructor(factory: EngineFactory, size: CrowdSize, situation: Situation) {
     const program = new EngineProgram(factory({ kinds: 2, seed: 1, incremental: true, ...SORTERS }));
@@ -37,10 +37,13 @@ export class Crowd {
     program.setMinimum(0, [TASK]);
     program.setMaxHashed(64);
     this.addClients(size, situation);
+    for (const kind of [0, 1]) program.defineDescriptor(kind, { kind, flags: 0, role: -1, unit: 1, key: [kind] });
 
     for (let agent = 0; agent < size.agents; agent++) {
       program.setAgent(agent, agent + 1, true, 0);
-      program.setAvailable(agent, situation === 'full cluster' && agent !== FREE_AGENT ? REST : WHOLE, []);
+      program.setAgentTotals(situation === 'full cluster' && agent !== FREE_AGENT ? PACKED_REST : PACKED_WHOLE, [
+        agent,
+      ]);
     }
     this.cycle('8 grants');
   }
@@ -59,11 +62,11 @@ export class Crowd {
     program.flush();
 
     const count = engine.cycle(++this.run, kind === '8 grants');
-    for (let grant = 0; grant < count; grant++) {
-      this.clients[grant] = engine.grants[grant * GRANT_STRIDE]!;
-      this.agents[grant] = engine.grants[grant * GRANT_STRIDE + 1]!;
+    program.stageValue(PACKED_WHOLE, 0);
+    for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
+      program.stageReturn(engine.grants[at + GrantField.CLIENT]!, engine.grants[at + GrantField.AGENT]!, 0, false);
     }
-    program.recoverAll(this.clients, this.agents, this.noRefusals, count);
+    program.release(false);
     program.setRoom(ASKING, 0);
     return count;
   }

@@ -1,14 +1,10 @@
-/** The record of an agent: a view of its row in the columns, with the state that only some agents have. */
+/** The record of an agent: a view of its row in the columns and of the ledger, with the state that only some agents have. */
 import type { Attribute } from '../../resources/attributes.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Client, FaultDomain, Maintenance, Used } from '../model.js';
-import type { EncodedResources } from '../program/encoding.js';
+import type { EngineLedger } from '../program/ledger.js';
 
 const NOTHING_USED: readonly Used[] = [];
-
-/** The lists of an agent without holders; never changed. */
-const NO_HOLDERS: Client[] = [];
-const NO_HOLDINGS: Resources[] = [];
 
 /** What the agents of a batch have in common. They share one object. */
 export interface AgentProfile {
@@ -21,18 +17,11 @@ export interface AgentProfile {
 
 /** The part of `AgentColumns` that is reached through a record. */
 interface RecordColumns {
-  readonly clients: { readonly holdings: Int32Array };
+  readonly ledger: EngineLedger;
   readonly ids: readonly string[];
   readonly hostnames: readonly string[];
   readonly ordinals: Float64Array;
   readonly profiles: AgentProfile[];
-  readonly sent: readonly (EncodedResources | null)[];
-  readonly overcommitted: Uint8Array;
-  availableOf(index: number): Resources;
-  emptySlot(index: number): void;
-  hold(index: number, client: number, resources: Resources): void;
-  hasGranted(index: number, client: number, resources: Resources): boolean;
-  takeBack(index: number, client: number, resources: Resources): boolean;
 }
 
 export class AgentRecord implements AgentProfile {
@@ -41,11 +30,9 @@ export class AgentRecord implements AgentProfile {
   maintenance: Maintenance | null = null;
   /** Held by frameworks that have not been added yet. */
   unclaimed: readonly Used[] = NOTHING_USED;
-  private listedHolders = NO_HOLDERS;
-  private listedHoldings = NO_HOLDINGS;
 
   constructor(
-    readonly columns: RecordColumns,
+    private readonly columns: RecordColumns,
     readonly index: number,
   ) {
     this.id = columns.ids[index]!;
@@ -86,43 +73,24 @@ export class AgentRecord implements AgentProfile {
   }
 
   get available(): Resources {
-    return this.columns.availableOf(this.index);
+    return this.columns.ledger.freeOn(this.index);
   }
 
   get overcommitted(): boolean {
-    return this.columns.overcommitted[this.index] === 1;
+    return this.columns.ledger.isOvercommitted(this.index);
   }
 
   /** The clients that hold resources here; `holdings[i]` belongs to `holders[i]`. */
-  get holders(): Client[] {
-    this.columns.emptySlot(this.index);
-    return this.listedHolders;
+  get holders(): readonly Client[] {
+    return this.columns.ledger.holdingsOn(this.index).holders;
   }
 
-  get holdings(): Resources[] {
-    this.columns.emptySlot(this.index);
-    return this.listedHoldings;
+  get holdings(): readonly Resources[] {
+    return this.columns.ledger.holdingsOn(this.index).holdings;
   }
 
-  /** For the columns; others call `AgentColumns.hold`. */
-  addHolding(client: Client, resources: Resources): void {
-    const { listedHolders, listedHoldings } = this;
-    const at = listedHolders.indexOf(client);
-    if (at >= 0) {
-      listedHoldings[at] = listedHoldings[at]!.plus(resources);
-      return;
-    }
-    this.columns.clients.holdings[client.index]!++;
-    this.listedHolders = withItem(listedHolders, client);
-    this.listedHoldings = withItem(listedHoldings, resources);
+  /** What one client holds here; it may be empty. */
+  heldBy(client: Client): Resources {
+    return this.columns.ledger.holding(client.index, this.index);
   }
-}
-
-/** The list with another item. Lists of up to three, the usual ones, are new and have no spare capacity. */
-function withItem<T>(list: T[], item: T): T[] {
-  if (list.length === 0) return [item];
-  if (list.length === 1) return [list[0]!, item];
-  if (list.length === 2) return [list[0]!, list[1]!, item];
-  list.push(item);
-  return list;
 }

@@ -8,23 +8,14 @@ import { dropPiece } from '../demand/gangs.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
-import {
-  bookUsed,
-  copyAvailable,
-  countHeld,
-  heldBy,
-  recountAvailable,
-  removeHeld,
-  setAvailable,
-} from '../offers/holdings.js';
+import { bookUsed } from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { barsOf, isOfferable, sendAgent, sendAgents } from '../program/send.js';
 import { untrackClient } from '../roles/clients.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAgents } from '../triggers.js';
-import type { AgentRef } from './agent-columns.js';
 import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
-import type { AgentRecord } from './agent-record.js';
+import type { AgentProfile, AgentRecord } from './agent-record.js';
 import { scalarsOf } from './totals.js';
 
 export { addAgent } from './new-agents.js';
@@ -44,17 +35,14 @@ const ALL_CAPABILITIES: ReadonlySet<string> = new Set([
 export function removeAgent(state: AllocatorState, id: string): void {
   const agent = agentOf(state, id);
   dropPiece(state, agent);
-  for (const client of [...agent.holders]) {
-    const held = heldBy(agent, client)!;
-    removeHeld(agent, client, held);
-    countHeld(state, client, agent, held, -1, 0);
-    if (!client.framework.roles.has(client.role.name)) untrackClient(state, client);
-  }
+  const { holders } = agent;
   state.roleTree.untrackReservations(agent.total);
   state.totals.change(agent.total.scalarQuantities(), NO_QUANTITIES);
   for (const entry of agent.unclaimed) state.unclaimed.get(entry.frameworkId)?.delete(agent);
   dropFiltersOf(state, agent);
   state.program.removeAgent(agent.index);
+  state.ledger.noteChange(agent.index);
+  for (const client of holders) if (!client.framework.roles.has(client.role.name)) untrackClient(state, client);
   state.agents.remove(agent.index);
   state.agentIds.giveBack(agent.index);
   state.pendingAgents.delete(agent.index);
@@ -68,22 +56,30 @@ function dropFiltersOf(state: AllocatorState, agent: AgentRecord): void {
 }
 
 /** Replaces the agent's total; holdings stay. Returns whether it changed. */
-export function replaceTotal(state: AllocatorState, agent: AgentRef, total: Resources): boolean {
-  const { agents, arithmetic } = state;
-  const { index } = agent;
-  const before = agents.profiles[index]!.total;
-  const { isEqual, isGrowth, added, removed } = arithmetic.change(before, total);
-  if (isEqual) return false;
-  state.roleTree.trackReservations(added);
-  state.roleTree.untrackReservations(removed);
-  state.totals.change(before.scalarQuantities(), total.scalarQuantities());
-  agents.setTotal(index, total);
-  // Only GPUs change what an agent requires.
-  if (isGrowth && added.get('gpus') === 0) state.scheduler.touchAgent(index);
-  else sendAgent(state, agent);
-  if (!isGrowth || agents.overcommitted[index] === 1) recountAvailable(state, agent);
-  else setAvailable(state, agent, arithmetic.plus(agents.availableOf(index), added));
+export function replaceTotal(state: AllocatorState, index: number, total: Resources): boolean {
+  const before = state.agents.profiles[index]!;
+  if (before.total.equals(total)) return false;
+
+  state.agents.setTotal(index, total);
+  countNewTotal(state, [index], before);
   return true;
+}
+
+/** Updates all that depends on the total of agents, which had the profile `before` and now share another one. */
+function countNewTotal(state: AllocatorState, indexes: readonly number[], before: AgentProfile): void {
+  const after = state.agents.profiles[indexes[0]!]!;
+  const { total } = after;
+  const reserved = total.reserved().minus(before.total);
+  const unreserved = before.total.reserved().minus(total);
+  for (let i = 0; !(reserved.isEmpty && unreserved.isEmpty) && i < indexes.length; i++) {
+    state.roleTree.trackReservations(reserved);
+    state.roleTree.untrackReservations(unreserved);
+  }
+
+  state.totals.change(scalarsOf([[before.total, indexes.length]]), scalarsOf([[total, indexes.length]]));
+  if (barsOf(state, before) !== barsOf(state, after)) sendAgents(state, indexes);
+  state.ledger.setTotals(indexes, total);
+  state.scheduler.touchAgents(indexes, 0, indexes.length);
 }
 
 function sameJson(a: unknown, b: unknown): boolean {
@@ -124,7 +120,7 @@ function indexesOf(state: AllocatorState, ids: readonly string[], field: string)
 /** Updates all agents or none. `field` names the ids in errors. */
 export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
   const indexes = indexesOf(state, ids, field);
-  const total = update.total === undefined ? undefined : state.arithmetic.share(update.total);
+  const total = update.total === undefined ? undefined : state.sharedValues.of(update.total);
   if (total !== undefined && indexes.length > 0) checkTotal(state, indexes, total);
   const { attributes, hostname, domain, capabilities } = update;
   const isDescribed = (attributes ?? hostname ?? capabilities ?? domain) !== undefined;
@@ -135,33 +131,22 @@ export function updateAgents(state: AllocatorState, ids: readonly string[], upda
   for (const index of indexes) {
     const agent = { index };
     let updated = isDescribed && applyDescription(state, state.agents.at(index), update);
-    if (total !== undefined && replaceTotal(state, agent, total)) updated = true;
+    if (total !== undefined && replaceTotal(state, index, total)) updated = true;
     if (updated) triggerAgent(state, agent);
   }
 }
 
-/**
- * Replaces the total of the agent in row `start`. If it grows, the next agents with the same profile and the same
- * available resources get copies of the result. Returns the row after them.
- */
+/** Replaces the total of the agent in row `start`, and of the next ones with its profile. Returns the row after them. */
 function replaceTotals(state: AllocatorState, indexes: readonly number[], start: number, total: Resources): number {
   const { agents } = state;
-  const { profiles, overcommitted } = agents;
-  const first = indexes[start]!;
-  const before = profiles[first]!;
-  const available = agents.availableOf(first);
-  const { isGrowth, added } = state.arithmetic.change(before.total, total);
-  const canCopy = isGrowth && overcommitted[first] === 0 && added.reserved().isEmpty;
-  if (!replaceTotal(state, { index: first }, total)) return start + 1;
-  triggerAgent(state, { index: first });
-  const after = profiles[first]!;
-  const end = canCopy ? agents.copyProfile(indexes, start, before, available) : start + 1;
-  if (end === start + 1) return end;
-  const others = indexes.slice(start + 1, end);
-  state.totals.change(scalarsOf([[before.total, others.length]]), scalarsOf([[total, others.length]]));
-  if (barsOf(state, before) !== barsOf(state, after)) sendAgents(state, others);
-  copyAvailable(state, first, others);
-  triggerAgents(state, others);
+  const before = agents.profiles[indexes[start]!]!;
+  if (before.total.equals(total)) return start + 1;
+
+  agents.setTotal(indexes[start]!, total);
+  const end = agents.copyProfile(indexes, start, before);
+  const changed = indexes.slice(start, end);
+  countNewTotal(state, changed, before);
+  triggerAgents(state, changed);
   return end;
 }
 
@@ -213,10 +198,13 @@ export function addResourceProvider(state: AllocatorState, id: string, total: Re
   checkSum([...held, ...agent.unclaimed, ...used]);
   const grown = agent.total.plus(total);
   state.totals.check('total', agent.total.scalarQuantities(), grown.scalarQuantities());
-  ensureKindsOf(state, 'total', total, used);
-  replaceTotal(state, agent, grown);
+  ensureKindsOf(state, 'total', total, [used]);
+  replaceTotal(state, agent.index, grown);
   bookUsed(state, agent, used);
-  recountAvailable(state, agent);
+
+  // Counts what is free anew: a port that a client reports again is still held once.
+  state.ledger.setTotals([agent.index], agent.total);
+  state.scheduler.touchAgent(agent.index);
 }
 
 /** Null: offer all agents; otherwise only those with these hostnames, in upper or lower case. */

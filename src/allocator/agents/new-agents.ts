@@ -1,14 +1,12 @@
 /** Adds agents. They come in batches with one profile, so what follows from it is checked and computed once. */
 import { NO_QUANTITIES } from '../../resources/quantities.js';
-import type { Resources } from '../../resources/resources.js';
 import { alreadyExists, checkId } from '../checks/checks.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentBatch, AgentOptions, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
-import { bookUsed, copyAvailable, noteUnclaimed, recountAvailable } from '../offers/holdings.js';
+import { bookUsed } from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { sendAgents } from '../program/send.js';
-import { trackClient } from '../roles/clients.js';
 import type { AllocatorState } from '../state.js';
 import { listPendingAgents, triggerAgents } from '../triggers.js';
 import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
@@ -33,95 +31,20 @@ export function addAgent(state: AllocatorState, options: AgentOptions): void {
 export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids'): void {
   if (batch.ids.length === 0) return;
   const { used = [] } = batch;
-  const ends = endsOfEqualUse(used, batch.ids.length);
-  const profile = admit(
-    state,
-    batch,
-    ends.map((end) => used[end - 1] ?? NOTHING_USED),
-  );
+  const profile = admit(state, batch, used);
   const indexes = takeNumbers(state, batch.ids, field);
   const before = state.agents.size - indexes.length;
   listPendingAgents(state, before);
   fillRows(state, indexes, batch, profile);
-  for (let run = 0; run < ends.length; run++) {
-    const start = run === 0 ? 0 : ends[run - 1]!;
-    const end = ends[run]!;
-    const agent = { index: indexes[start]! };
-    bookUsed(state, agent, used[start] ?? NOTHING_USED);
-    recountAvailable(state, agent);
-    if (end === start + 1) continue;
-    const others = indexes.slice(start + 1, end);
-    if (used[start]?.length === 1) bookEqualUse(state, others, used, start + 1);
-    copyAvailable(state, agent.index, others);
-  }
+  for (let row = 0; row < used.length; row++) bookUsed(state, { index: indexes[row]! }, used[row]!);
+
   // The agents before the one that ends the wait after a failover trigger nothing.
   const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;
   endHoldOffIfEnough(state);
   triggerAgents(state, awaited > 1 ? indexes.slice(awaited - 1) : indexes);
 }
 
-/** Splits the rows into runs with equal use; returns their ends. */
-function endsOfEqualUse(used: readonly (readonly Used[])[], count: number): number[] {
-  const ends = [endOfEqualUse(used, 0, count)];
-  while (ends.at(-1)! < count) ends.push(endOfEqualUse(used, ends.at(-1)!, count));
-  return ends;
-}
-
-/** The end of the rows from `start` on that use nothing, or have one use of the same value without shared lots. */
-function endOfEqualUse(used: readonly (readonly Used[])[], start: number, count: number): number {
-  const first = used[start];
-  if (first === undefined) return count;
-  const resources = first[0]?.resources;
-  let end = start + 1;
-  if (end === count || first.length > 1 || resources?.lots.some((lot) => lot.descriptor.shared) === true) return end;
-  while (end < count && used[end]!.length === first.length && used[end]![0]?.resources === resources) end++;
-  return end;
-}
-
-/** As `bookUsed` for agents with equal use, from row `start` on: the engine gets one sum for each client. */
-function bookEqualUse(
-  state: AllocatorState,
-  indexes: readonly number[],
-  used: readonly (readonly Used[])[],
-  start: number,
-): void {
-  const resources = state.arithmetic.share(used[start]![0]!.resources);
-  if (resources.isEmpty) return;
-  /** By the id of the framework: the client of its last entry. */
-  const latest = new Map<string, Holder>();
-  const holders: Holder[] = [];
-  for (let row = 0; row < indexes.length; row++) {
-    const entry = used[start + row]![0]!;
-    let holder = latest.get(entry.frameworkId);
-    if (holder?.role !== entry.role) {
-      const framework = state.frameworks.get(entry.frameworkId);
-      if (framework === undefined) {
-        noteUnclaimed(state, state.agents.at(indexes[row]!), entry);
-        continue;
-      }
-      holder = { role: entry.role, client: trackClient(state, framework, entry.role).index, agents: 0 };
-      latest.set(entry.frameworkId, holder);
-      holders.push(holder);
-    }
-    holder.agents++;
-    state.agents.hold(indexes[row]!, holder.client, resources);
-  }
-  sendHolders(state, holders, resources);
-}
-
-/** A client by its number, and the number of agents on which it holds the same resources. */
-interface Holder {
-  readonly role: string;
-  readonly client: number;
-  agents: number;
-}
-
-function sendHolders({ encoding, program }: AllocatorState, holders: readonly Holder[], resources: Resources): void {
-  const { all, governed } = encoding.sums(resources);
-  for (const { client, agents } of holders) program.hold(client, agents, agents, all, governed);
-}
-
-/** Adds an agent without holdings and available resources: the caller books `used`, and recounts what is available. */
+/** Adds an agent without holdings: the caller books `used`. */
 export function insertAgent(state: AllocatorState, options: AgentOptions, used: readonly Used[]): AgentRecord {
   const batch = batchOf(options, used);
   const profile = admit(state, batch, [used]);
@@ -130,13 +53,13 @@ export function insertAgent(state: AllocatorState, options: AgentOptions, used: 
   return state.agents.at(indexes[0]!);
 }
 
-/** Checks a batch against the state, and returns its profile. `uses`: one of each run of equal ones. */
+/** Checks a batch against the state, and returns its profile. */
 function admit(state: AllocatorState, batch: AgentBatch, uses: readonly (readonly Used[])[]): AgentProfile {
   const { ids, capabilities } = batch;
   for (const list of uses) if (list.length > 1) checkSum(list);
-  const total = state.arithmetic.share(batch.total);
+  const total = state.sharedValues.of(batch.total);
   state.totals.check('total', NO_QUANTITIES, scalarsOf([[total, ids.length]]));
-  ensureKindsOf(state, 'total', total, uses.length === 1 ? uses[0] : uses.flat());
+  ensureKindsOf(state, 'total', total, uses);
   return state.agents.share({
     total,
     attributes: copyAttributes(batch.attributes),
@@ -168,6 +91,7 @@ function fillRows(state: AllocatorState, indexes: readonly number[], batch: Agen
   });
   state.nextOrdinal += indexes.length;
   sendAgents(state, indexes);
+  state.ledger.setTotals(indexes, total);
   if (state.constraints.rows.length > 0) for (const index of indexes) sendConstraintsOn(state, agents.at(index));
   if (unavailability === null) return;
   for (const index of indexes) {

@@ -1,9 +1,12 @@
 /**
- * The agents of an engine: their available resources, and which of them are worth a visit. Twin of
+ * The agents of an engine: the resources that they offer, and which of them are worth a visit. Twin of
  * native/core/agent_table.
  *
- * Plain resources (unreserved, non-revocable, without disk information) are one vector per agent; everything else is a
- * lot. An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
+ * The ledger gives each agent a value. For fast searches, the table also keeps its amounts by kind. Plain resources
+ * (unreserved, non-revocable, without disk information) are one vector per agent; a visit reads the others as a list of
+ * lots.
+ *
+ * An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
  * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
  *
@@ -11,29 +14,25 @@
  */
 import { AgentRanks } from './agent-ranks.js';
 import { AgentSet } from './agent-set.js';
-import { AgentBar, LotFlag } from './opcodes.js';
 import { grown } from './grown.js';
+import { AgentBar, LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
+import { countItems, lotEnd } from './packed-lots.js';
+import { EMPTY, type ValueStore } from './values.js';
 
+/** A lot that is not plain, as a visit sees it. Equal indivisible lots are listed one by one, a shared one once. */
 export interface EngineLot {
-  descriptor: number;
+  identity: number;
   kind: number;
   flags: number;
   role: number;
-  /** In thousandths; ranges and sets have 1000 for each item. 0 if the lot was granted. */
+  /** In thousandths; ranges and sets have 1000 for each item. */
   amount: number;
-  /** Number of the content of a range or set, see `ValueTable`; -1 for scalars. */
-  value: number;
-  /** The last run in which a shared lot was offered; it is offered once per run. */
-  offeredRun: number;
 }
 
 /** A stage visits the agents without GPUs first, then those with GPUs. */
 export const GROUPS = 2;
 
-const NO_LOTS: EngineLot[] = [];
-
-/** Flags that keep a lot out of the quantities which quota and headroom count. */
-const OUTSIDE_QUOTA = LotFlag.NON_SCALAR | LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED;
+const NO_AGENT = -1;
 
 /** Flags that make what an agent offers depend on the role or the client. */
 const NOT_UNIFORM = LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.REFINED;
@@ -43,8 +42,9 @@ export function isQuotaLot(lot: EngineLot): boolean {
   return (lot.flags & OUTSIDE_QUOTA) === 0;
 }
 
-export function copyOfLot({ descriptor, kind, flags, role, amount, value, offeredRun }: EngineLot): EngineLot {
-  return { descriptor, kind, flags, role, amount, value, offeredRun };
+/** How many `EngineLot`s stand for a packed lot with these flags and this amount. */
+export function piecesOf(flags: number, amount: number): number {
+  return (flags & (LotFlag.INDIVISIBLE | LotFlag.SHARED | LotFlag.NON_SCALAR)) === LotFlag.INDIVISIBLE ? amount : 1;
 }
 
 export class AgentTable {
@@ -55,19 +55,20 @@ export class AgentTable {
   ordinal = new Float64Array(0);
   offerable = new Uint8Array(0);
   bars = new Uint8Array(0);
+  /** What the agent offers, unless it is `taken`. The table has a reference. */
+  private value = new Int32Array(0);
   plain = new Float64Array(0);
   /** For each kind, the sum of the plain amount and all lots of each agent: one column is read fast. */
   readonly free: Float64Array[] = [];
-  lots: EngineLot[][] = [];
+  /** The flags that any lot of the agent has. */
+  private lotFlags = new Uint8Array(0);
   /** The last run with a grant on the agent. */
   grantedRun = new Float64Array(0);
-  /** Whether the offer would be the same for every client of every role. */
-  uniform = new Uint8Array(0);
   /** Whether there is an indivisible unreserved lot. */
   indivisible = new Uint8Array(0);
-  /** Whether any lot is a scalar, which counts for shares. */
+  /** Whether any scalar is not plain. */
   private hasScalarLots = new Uint8Array(0);
-  /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
+  /** Whether one grant took all resources. The table keeps their amounts, since most offers are declined. */
   taken = new Uint8Array(0);
   readonly headroom: Float64Array;
   /** For each kind, whether an agent ever had it as ranges or a set. */
@@ -85,8 +86,15 @@ export class AgentTable {
   /** The candidates of the next cycle over named agents. */
   readonly named = new AgentSet();
   readonly ranks = Array.from({ length: GROUPS }, () => new AgentRanks());
+  /** The lots of one agent, and those that the list has had before. */
+  private readonly unpacked: EngineLot[] = [];
+  private readonly spareLots: EngineLot[] = [];
+  private unpackedAgent = NO_AGENT;
 
-  constructor(kinds: number) {
+  constructor(
+    kinds: number,
+    private readonly values: ValueStore,
+  ) {
     this.kinds = kinds;
     this.headroom = new Float64Array(kinds);
     this.isNonScalar = new Uint8Array(kinds);
@@ -115,14 +123,14 @@ export class AgentTable {
     this.ordinal = grown(Float64Array, this.ordinal, size);
     this.offerable = grown(Uint8Array, this.offerable, size);
     this.bars = grown(Uint8Array, this.bars, size);
+    this.value = grown(Int32Array, this.value, size);
+    this.lotFlags = grown(Uint8Array, this.lotFlags, size);
     this.plain = grown(Float64Array, this.plain, size * this.kinds);
     this.free.forEach((column, k) => (this.free[k] = grown(Float64Array, column, size)));
     this.grantedRun = grown(Float64Array, this.grantedRun, size);
-    this.uniform = grown(Uint8Array, this.uniform, size);
     this.indivisible = grown(Uint8Array, this.indivisible, size);
     this.hasScalarLots = grown(Uint8Array, this.hasScalarLots, size);
     this.taken = grown(Uint8Array, this.taken, size);
-    for (let i = old; i < size; i++) this.lots.push(NO_LOTS);
   }
 
   setAgent(agent: number, ordinal: number, offerable: number, bars: number): void {
@@ -133,11 +141,7 @@ export class AgentTable {
 
     if (!isKnown) {
       this.known[agent] = 1;
-      this.uniform[agent] = 1;
       this.grantedRun[agent] = 0;
-      this.indivisible[agent] = 0;
-      this.hasScalarLots[agent] = 0;
-      this.taken[agent] = 0;
       this.all.add(agent);
     }
     this.ordinal[agent] = ordinal;
@@ -148,115 +152,183 @@ export class AgentTable {
     this.restock(agent);
   }
 
+  /** REQUIRES: the agent's value is empty. */
   removeAgent(agent: number): void {
-    if (this.taken[agent] === 0) this.countHeadroom(agent, -1);
     this.known[agent] = 0;
-    this.lots[agent] = NO_LOTS;
-    this.plain.fill(0, agent * this.kinds, (agent + 1) * this.kinds);
-    for (const column of this.free) column[agent] = 0;
-
     this.ranks[this.groupOf(agent)]!.remove(agent);
-    for (const set of [this.all, this.heldInStage1, this.special]) set.delete(agent);
-    this.unstock(agent);
+    this.all.delete(agent);
+    this.heldInStage1.delete(agent);
   }
 
-  private countHeadroom(agent: number, sign: number): void {
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) this.headroom[k]! += sign * this.plain[i]!;
-    if (this.hasScalarLots[agent] === 0) return;
-    for (const lot of this.lots[agent]!) if (isQuotaLot(lot)) this.headroom[lot.kind]! += sign * lot.amount;
+  /** The value that the agent offers; it is borrowed. */
+  available(agent: number): number {
+    return this.taken[agent] === 1 ? EMPTY : this.value[agent]!;
   }
 
-  /** Replaces the available resources of the agent. */
-  setAvailable(agent: number, vector: Float64Array, at: number, lots: EngineLot[]): void {
-    if (this.taken[agent] === 0) this.countHeadroom(agent, -1);
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
-      this.plain[i] = vector[at + k]!;
-      this.free[k]![agent] = vector[at + k]!;
-    }
-    this.lots[agent] = lots.length === 0 ? NO_LOTS : lots;
-    let flags = 0;
-    let indivisible = 0;
-    let hasScalarLots = 0;
-    for (const lot of lots) {
-      this.free[lot.kind]![agent]! += lot.amount;
-      flags |= lot.flags;
-      if ((lot.flags & LotFlag.NON_SCALAR) === 0) hasScalarLots = 1;
-      else this.isNonScalar[lot.kind] = 1;
-      if (isQuotaLot(lot) && (lot.flags & LotFlag.INDIVISIBLE) !== 0) indivisible = 1;
-    }
-    this.uniform[agent] = (flags & NOT_UNIFORM) === 0 ? 1 : 0;
-    if (this.uniform[agent] === 1) this.special.delete(agent);
-    else this.special.add(agent);
-    this.indivisible[agent] = indivisible;
-    this.hasScalarLots[agent] = hasScalarLots;
-    this.taken[agent] = 0;
-    this.countHeadroom(agent, 1);
+  /** Replaces what the agent offers, and opens it. Takes the reference of the value. */
+  setAvailable(agent: number, value: number): void {
+    this.replace(agent, value);
     this.restock(agent);
   }
 
-  /** Gives the agent what `from` has available, or had before `takeAll`. */
-  copyAvailable(from: number, agent: number): void {
-    this.setAvailable(agent, this.plain, from * this.kinds, this.lots[from]!.map(copyOfLot));
+  /** As `setAvailable` for the rest after a grant, which opens nothing. */
+  shrink(agent: number, rest: number): void {
+    this.replace(agent, rest);
+    if (rest === EMPTY) this.unstock(agent);
   }
 
-  /** Removes a part from the available resources: plain amounts, and an amount for each lot. Shared lots stay. */
-  take(agent: number, plain: Float64Array, lotAmounts: Float64Array): void {
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
-      this.plain[i]! -= plain[k]!;
-      this.free[k]![agent]! -= plain[k]!;
-      this.headroom[k]! -= plain[k]!;
-    }
-    const lots = this.lots[agent]!;
-    for (let l = 0; l < lots.length; l++) {
-      const lot = lots[l]!;
-      if (lotAmounts[l]! <= 0 || (lot.flags & LotFlag.SHARED) !== 0) continue;
-      lot.amount -= lotAmounts[l]!;
-      this.free[lot.kind]![agent]! -= lotAmounts[l]!;
-      if (isQuotaLot(lot)) this.headroom[lot.kind]! -= lotAmounts[l]!;
-    }
-    if (!this.hasAnything(agent)) this.unstock(agent);
-  }
-
-  /** Removes all available resources until `recover` or `setAvailable`. REQUIRES: there are no shared lots. */
+  /** As `shrink` with an empty rest. */
   takeAll(agent: number): void {
     this.countHeadroom(agent, -1);
     this.taken[agent] = 1;
     this.unstock(agent);
   }
 
-  /** Makes available what `takeAll` removed; false if it removed nothing. */
-  recover(agent: number): boolean {
-    if (this.taken[agent] === 0) return false;
+  private replace(agent: number, value: number): void {
+    const before = this.value[agent]!;
+    if (this.taken[agent] === 0) this.countHeadroom(agent, -1);
+
+    this.value[agent] = value;
     this.taken[agent] = 0;
+    if (value !== before) this.readAmounts(agent);
+    this.values.drop(before);
     this.countHeadroom(agent, 1);
-    this.restock(agent);
-    return true;
   }
 
-  /** Writes `sign` times the scalars of an agent without shared lots, and the part of them under quota. */
-  sum(agent: number, sign: number, all: Float64Array, governed: Float64Array): void {
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
-      all[k] = sign * this.plain[i]!;
-      governed[k] = sign * this.plain[i]!;
+  /** Derives the agent's amounts and flags from its value. */
+  private readAmounts(agent: number): void {
+    const { kinds, plain, values } = this;
+    for (let k = 0; k < kinds; k++) plain[agent * kinds + k] = this.free[k]![agent] = 0;
+    this.indivisible[agent] = this.hasScalarLots[agent] = 0;
+
+    const { cells } = values;
+    const value = this.value[agent]!;
+    let anyFlags = 0;
+    for (let lot = values.begin(value), end = values.end(value); lot < end; lot = lotEnd(cells, lot)) {
+      const { kind, flags } = values.descriptors.list[cells[lot]!]!;
+      const amount = this.amountOf(lot);
+      this.free[kind]![agent]! += amount;
+      anyFlags |= flags;
+
+      if (flags === 0) plain[agent * kinds + kind]! += amount;
+      else if ((flags & LotFlag.NON_SCALAR) === 0) this.hasScalarLots[agent] = 1;
+      else this.isNonScalar[kind] = 1;
+      if ((flags & (OUTSIDE_QUOTA | LotFlag.INDIVISIBLE)) === LotFlag.INDIVISIBLE) this.indivisible[agent] = 1;
     }
+
+    this.lotFlags[agent] = anyFlags;
+    if (this.isUniform(agent)) this.special.delete(agent);
+    else this.special.add(agent);
+    if (agent === this.unpackedAgent) this.unpackedAgent = NO_AGENT;
+  }
+
+  /** What a packed lot counts in its kind: thousandths, or 1000 for each item. A shared lot counts once. */
+  private amountOf(lot: number): number {
+    const { cells, descriptors } = this.values;
+    const { flags, unit } = descriptors.list[cells[lot]!]!;
+    if ((flags & LotFlag.NON_SCALAR) !== 0) return 1000 * countItems(cells, lot);
+    return (flags & LotFlag.SHARED) === 0 ? unit * cells[lot + 1]! : unit;
+  }
+
+  private countHeadroom(agent: number, sign: number): void {
+    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) this.headroom[k]! += sign * this.plain[i]!;
     if (this.hasScalarLots[agent] === 0) return;
-    for (const lot of this.lots[agent]!) {
-      if ((lot.flags & LotFlag.NON_SCALAR) !== 0) continue;
-      all[lot.kind]! += sign * lot.amount;
-      if (isQuotaLot(lot)) governed[lot.kind]! += sign * lot.amount;
+
+    const { values } = this;
+    const value = this.value[agent]!;
+    for (let lot = values.begin(value), end = values.end(value); lot < end; lot = lotEnd(values.cells, lot)) {
+      const { kind, flags } = values.descriptors.list[values.cells[lot]!]!;
+      if (flags !== 0 && (flags & OUTSIDE_QUOTA) === 0) this.headroom[kind]! += sign * this.amountOf(lot);
     }
   }
 
-  /** Does not read the list, which would miss the cache. */
+  /** The agent's lots that are not plain, in their order. Valid until its value changes, or another agent is read. */
+  lots(agent: number): readonly EngineLot[] {
+    if (agent !== this.unpackedAgent) this.unpack(agent);
+    return this.unpacked;
+  }
+
+  private unpack(agent: number): void {
+    const { spareLots, unpacked, values } = this;
+    const { cells } = values;
+    const value = this.value[agent]!;
+    this.unpackedAgent = agent;
+    while (unpacked.length > 0) spareLots.push(unpacked.pop()!);
+
+    for (let lot = values.begin(value), end = values.end(value); lot < end; lot = lotEnd(cells, lot)) {
+      const { identity, kind, flags, role } = values.descriptors.list[cells[lot]!]!;
+      const pieces = flags === 0 ? 0 : piecesOf(flags, cells[lot + 1]!);
+      for (let count = 0; count < pieces; count++) {
+        const piece = spareLots.pop() ?? { identity, kind, flags, role, amount: 0 };
+        piece.identity = identity;
+        piece.kind = kind;
+        piece.flags = flags;
+        piece.role = role;
+        piece.amount = this.amountOf(lot) / pieces;
+        unpacked.push(piece);
+      }
+    }
+  }
+
+  /**
+   * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
+   * agent's value. REQUIRES: no other agent's lots are read until `endDryRun`.
+   */
+  takeInDryRun(agent: number, plain: Float64Array, lotAmounts: Float64Array): void {
+    let isAnyLeft = false;
+    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
+      this.plain[i]! -= plain[k]!;
+      this.free[k]![agent]! -= plain[k]!;
+      this.headroom[k]! -= plain[k]!;
+      if (this.plain[i]! > 0) isAnyLeft = true;
+    }
+
+    const lots = this.lots(agent);
+    for (let l = 0; l < lots.length; l++) {
+      const lot = lots[l]!;
+      lot.amount -= lotAmounts[l]!;
+      this.free[lot.kind]![agent]! -= lotAmounts[l]!;
+      if (isQuotaLot(lot)) this.headroom[lot.kind]! -= lotAmounts[l]!;
+      if (lot.amount > 0) isAnyLeft = true;
+    }
+    if (!isAnyLeft) this.taken[agent] = 1;
+  }
+
+  /** Undoes a dry run; `headroom` is that before it. */
+  endDryRun(agent: number, headroom: Float64Array): void {
+    this.taken[agent] = 0;
+    this.readAmounts(agent);
+    this.headroom.set(headroom);
+  }
+
+  /** Writes the scalars of an agent without shared lots, and the part of them under quota. */
+  sum(agent: number, all: Float64Array, governed: Float64Array): void {
+    if (this.hasScalarLots[agent] === 1) return void this.values.sum(this.value[agent]!, 1, all, governed);
+
+    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) all[k] = governed[k] = this.plain[i]!;
+  }
+
+  /** The agent's amount of a kind, without the lots that have one of these flags. */
+  amountWithout(agent: number, kind: number, flags: number): number {
+    if ((this.lotFlags[agent]! & flags) === 0) return this.free[kind]![agent]!;
+
+    let amount = this.plain[agent * this.kinds + kind]!;
+    for (const lot of this.lots(agent)) if (lot.kind === kind && (lot.flags & flags) === 0) amount += lot.amount;
+    return amount;
+  }
+
+  /** Whether any lot is not plain. It does not read the value, which would miss the cache. */
   hasLots(agent: number): boolean {
-    return this.lots[agent] !== NO_LOTS;
+    return this.lotFlags[agent] !== 0;
+  }
+
+  /** Whether the offer would be the same for every client of every role. */
+  isUniform(agent: number): boolean {
+    return (this.lotFlags[agent]! & NOT_UNIFORM) === 0;
   }
 
   hasAnything(agent: number): boolean {
-    if (this.taken[agent] === 1) return false;
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) if (this.plain[i]! > 0) return true;
-    for (const lot of this.lots[agent]!) if (lot.amount > 0) return true;
-    return false;
+    return this.available(agent) !== EMPTY;
   }
 
   hasAtLeast(agent: number, least: Float64Array): boolean {

@@ -41,19 +41,7 @@ function setQuota(p: Operands): void {
 
 function consume(p: Operands): void {
   const role = p.role();
-  addConsumption(p, role, p.buffer, p.vector());
-}
-
-function addConsumption(p: Operands, role: number, vector: Float64Array, at: number): void {
-  const { roles } = p.tables;
-  const top = roles.topRole[role]!;
-  const governed = roles.hasLimits[top] === 1 || roles.hasGuarantees[top] === 1;
-  for (let k = 0, i = top * p.kinds; k < p.kinds; k++, i++) {
-    const amount = vector[at + k]!;
-    roles.consumed[i]! += amount;
-    if (amount < 0 && governed) roles.relax(role);
-  }
-  if (governed) p.cycle.quotaMoved = true;
+  if (p.tables.roles.consume(role, p.buffer, p.vector())) p.cycle.quotaMoved = true;
 }
 
 function setClient(p: Operands): void {
@@ -77,6 +65,8 @@ function setClient(p: Operands): void {
 
 function removeClient(p: Operands): void {
   const client = p.client();
+  if (p.tables.holdings.agentCount(client) > 0) p.fail('removes a client that holds resources');
+
   const node = p.tables.roles.clientNode[client]!;
   p.tables.roles.removeClient(client);
   p.tables.demands.set(client, undefined);
@@ -152,39 +142,7 @@ function hold(p: Operands): void {
   p.existing(roleNode >= 0, 'role node');
   forest.allocate(roles.clientNode[client]!, p.buffer, at, grants);
   forest.allocate(roleNode, p.buffer, at, grants);
-  addConsumption(p, role, p.buffer, quotaAt);
-}
-
-function recover(p: Operands): void {
-  const client = p.client();
-  const agent = p.agent();
-  const refusal = p.idOrNone();
-  const { agents, forest, refusals, roles } = p.tables;
-  if (refusal >= 0) p.existing(refusals.exists(refusal), 'refusal');
-  const role = roles.clientRole[client]!;
-  const roleNode = roles.roleNode[role]!;
-  p.existing(roleNode >= 0, 'role node');
-  if (refusal >= 0) refusals.setRefused(refusal, client, 1);
-  if (!agents.recover(agent)) return;
-  agents.sum(agent, -1, p.returned, p.governed);
-  forest.allocate(roles.clientNode[client]!, p.returned, 0, 0);
-  forest.allocate(roleNode, p.returned, 0, 0);
-  addConsumption(p, role, p.governed, 0);
-  p.cycle.quotaMoved = true;
-}
-
-function holdShared(p: Operands): void {
-  const client = p.client();
-  const agent = p.agent();
-  const descriptor = p.id();
-  const kind = p.integer(0, p.kinds);
-  const amount = p.number();
-  const copies = p.copies();
-  const { roles, holds } = p.tables;
-  const roleNode = roles.roleNode[roles.clientRole[client]!]!;
-  p.existing(roleNode >= 0, 'role node');
-  holds.change(roles.clientNode[client]!, agent, descriptor, kind, amount, copies);
-  holds.change(roleNode, agent, descriptor, kind, amount, copies);
+  if (roles.consume(role, p.buffer, quotaAt)) p.cycle.quotaMoved = true;
 }
 
 export const CLIENT_OPERATIONS: Handlers = [
@@ -202,6 +160,4 @@ export const CLIENT_OPERATIONS: Handlers = [
   [Op.SET_MOST_GRANTS, setMostGrants],
   [Op.SET_MINIMUM, setMinimum],
   [Op.HOLD, hold],
-  [Op.RECOVER, recover],
-  [Op.HOLD_SHARED, holdShared],
 ];

@@ -47,6 +47,10 @@ export class ClientSets {
     return false;
   }
 
+  isEmpty(set: number): boolean {
+    return this.sets[set * FIELDS + SIZE] === 0;
+  }
+
   /** A client that is added twice must be removed twice. */
   add(set: number, client: number): void {
     if (this.has(set, client)) {
@@ -83,23 +87,30 @@ export class ClientSets {
 
   /** Moves the members to a block with room for another client, as a list or as a bitset. */
   private grow(at: number, client: number): void {
+    if (this.sets[at + ROOM] === 0) return this.place(at, SMALLEST_BLOCK, false);
+
     const members = this.membersOf(at);
     const size = members.length + 1;
     const bitWords = powerOfTwoFor((members.reduce((a, b) => Math.max(a, b), client) >>> 5) + 1);
     const isBits = size > SMALLEST_BLOCK && bitWords <= size * WORDS_PER_CLIENT;
     const room = Math.max(SMALLEST_BLOCK, isBits ? bitWords : powerOfTwoFor(size));
     this.release(at);
+    this.place(at, room, isBits);
+    for (const member of members) this.insert(at, member);
+  }
+
+  /** Gives an empty set its block. */
+  private place(at: number, room: number, isBits: boolean): void {
     this.sets[at] = this.takeBlock(room);
     this.sets[at + ROOM] = room;
     this.sets[at + IS_BITS] = isBits ? 1 : 0;
-    for (const member of members) this.insert(at, member);
   }
 
   /** The start of a block of zeros. */
   private takeBlock(room: number): number {
     const start = this.free.get(room)?.pop();
     if (start !== undefined) {
-      this.words.fill(0, start, start + room);
+      for (let word = start; word < start + room; word++) this.words[word] = 0;
       return start;
     }
     this.wordCount += room;
@@ -113,7 +124,7 @@ export class ClientSets {
     if (room === 0) return;
     if (!free.has(room)) free.set(room, []);
     free.get(room)!.push(sets[at]!);
-    sets.fill(0, at, at + FIELDS);
+    for (let field = at; field < at + FIELDS; field++) sets[field] = 0;
   }
 
   remove(set: number, client: number): void {
@@ -128,6 +139,8 @@ export class ClientSets {
 
   /** False if the client was added only once. */
   private removeRepetition(set: number, client: number): boolean {
+    if (this.repetitions.size === 0) return false;
+
     const counts = this.repetitions.get(set);
     const count = counts?.get(client);
     if (counts === undefined || count === undefined) return false;
@@ -138,6 +151,6 @@ export class ClientSets {
 
   clear(set: number): void {
     this.release(set * FIELDS);
-    this.repetitions.delete(set);
+    if (this.repetitions.size > 0) this.repetitions.delete(set);
   }
 }

@@ -49,6 +49,7 @@ export class Cycle {
     const { agents, grants, ready } = this.tables;
     this.counters.cycles++;
     grants.clear();
+    this.visit.beginCycle();
     if (ready.allowsOverdraft) this.openCandidates(allAgents);
     this.reopen();
     this.refreshRelaxed(allAgents);

@@ -4,7 +4,6 @@
  * A dry run books one step after the other in the real tables, so that sorters, quota and reservations apply to each.
  * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
  */
-import { copyOfLot, type EngineLot } from './agent-table.js';
 import type { Offering } from './offering.js';
 import type { EngineTables } from './tables.js';
 
@@ -28,13 +27,12 @@ export class Division {
   private readonly bookings = new Map<number, Booking>();
   /** The clients with steps, in the order of their first ones. */
   private readonly booked: number[] = [];
-  /** The agent's resources and the required headroom before the first step. */
-  private readonly plain: Float64Array;
-  private lots: EngineLot[] = [];
+  /** The free and the required headroom before the first step. */
+  private readonly free: Float64Array;
   private readonly required: Float64Array;
 
   constructor(private readonly tables: EngineTables) {
-    this.plain = new Float64Array(tables.roles.kinds);
+    this.free = new Float64Array(tables.roles.kinds);
     this.required = new Float64Array(tables.roles.kinds);
   }
 
@@ -63,12 +61,13 @@ export class Division {
   }
 
   /** Books the shaped offer, which has `tasks` for each request of the client. */
-  book(client: number, offering: Offering, tasks: Float64Array, run: number): void {
-    const { demands, headroom, roles } = this.tables;
+  book(client: number, offering: Offering, tasks: Float64Array): void {
+    const { agents, demands, headroom, roles } = this.tables;
     if (this.steps === 0) this.save();
     const booking = this.hasPortion(client) ? this.bookings.get(client)! : this.addBooking(client);
 
-    offering.settle(this.agent, this.topRoleOf(client), run, false);
+    offering.settle(this.agent, this.topRoleOf(client));
+    agents.takeInDryRun(this.agent, offering.plain, offering.lots);
     headroom.recount();
     this.addToSorters(client, offering.allocated, 1);
 
@@ -82,7 +81,7 @@ export class Division {
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
   rollBack(): void {
     const { agents, headroom, roles } = this.tables;
-    agents.setAvailable(this.agent, this.plain, 0, this.lots);
+    agents.endDryRun(this.agent, this.free);
     headroom.required.set(this.required);
     headroom.recount();
 
@@ -105,8 +104,7 @@ export class Division {
 
   private save(): void {
     const { agents, headroom } = this.tables;
-    for (let k = 0; k < agents.kinds; k++) this.plain[k] = agents.plain[this.agent * agents.kinds + k]!;
-    this.lots = agents.lots[this.agent]!.map(copyOfLot);
+    this.free.set(agents.headroom);
     this.required.set(headroom.required);
   }
 

@@ -4,20 +4,26 @@
  * Agents, roles, clients (a framework in a role), sorter nodes and resource kinds are small integers assigned by the
  * caller; amounts are integers of thousandths held in doubles (exact below 2^53). State changes are a program of
  * operations in `ops` (see `opcodes.ts`); one call runs an allocation cycle. There are two implementations,
- * `typescript-engine.ts` and `native/core`, which must agree bit for bit. The caller can rebuild an engine from its own
- * state at any time.
+ * `typescript-engine.ts` and `native/core`, which must agree bit for bit. An engine keeps the ledger: what is free, held and
+ * filtered on each agent (docs/internals/allocator/ledger.md).
  */
 
-/** Integers per grant in `AllocationEngine.grants`: client, agent, shape (`GRANT_WHOLE` or number of lots), offset. */
+/** Integers per grant in `AllocationEngine.grants`. */
 export const GRANT_STRIDE = 4;
 
-/** Shape of a grant that takes everything the agent had left (and the agent has no shared lots). */
-export const GRANT_WHOLE = -1;
+export const GrantField = {
+  CLIENT: 0,
+  AGENT: 1,
+  /** Numbers the values of a cycle from 0, in order of their first grants. Equal grants often have the same one. */
+  VALUE: 2,
+  /** The position of the value in `AllocationEngine.amounts`. */
+  OFFSET: 3,
+} as const;
 
 /** Maximum number of resource kinds. */
 export const MAX_KINDS = 1024;
 
-/** Doubles in the operation buffer: 512 KiB, a few thousand operations. */
+/** Doubles in a new operation buffer: 512 KiB, a few thousand operations. */
 export const OPS_CAPACITY = 65536;
 
 /** Counters of an engine since its creation; the work counters show the cost of an algorithm. */
@@ -77,13 +83,16 @@ export interface AllocationEngine {
   readonly kinds: number;
   /** Operation buffer, written by the caller, read by `apply`. */
   readonly ops: Float64Array;
-  /**
-   * Grants of the last cycle in order of granting, `GRANT_STRIDE` integers each. For a partial grant `offset` points
-   * into `amounts`: `kinds` amounts of plain resources, then (lot index, amount) pairs, then the number of requests in
-   * the client's stated demand and the tasks that are granted for each.
-   */
+  /** Grants of the last cycle in order of granting, `GRANT_STRIDE` integers each. */
   readonly grants: Int32Array;
+  /**
+   * The output of the last cycle or program; valid until the next write to `ops`. A cycle writes for each value of its
+   * grants: the length of its packed lots, the lots, the number of requests in the client's stated demand, and the
+   * tasks that are granted for each.
+   */
   readonly amounts: Float64Array;
+  /** Replaces `ops` by an empty buffer for `length` numbers. Only very long lists of ranges need it. */
+  enlarge?(length: number): void;
   /**
    * Executes the operations in `ops[0, length)`. Throws a RangeError, having changed nothing, on a malformed program.
    */
@@ -106,7 +115,7 @@ export interface AllocationEngine {
   /**
    * Writes two vectors into `out`: the quota consumption of the top-level role of `role`, and the free unreserved,
    * non-revocable resources of the cluster. Throws a RangeError if there is no such role or `out` is too short.
-   * Only a master needs it.
+   * A master needs it, and so does `explainWaiting` under quota.
    */
   readQuota?(role: number, out: Float64Array): void;
   counters(): EngineCounters;

@@ -5,33 +5,34 @@
 import { AGENT_OPERATIONS } from './agent-operations.js';
 import { CLIENT_OPERATIONS } from './client-operations.js';
 import type { Cycle } from './cycle.js';
+import { LEDGER_OPERATIONS } from './ledger-operations.js';
 import { type Handler, Operands } from './operands.js';
 import { SORTER_OPERATIONS } from './sorter-operations.js';
 import type { EngineTables } from './tables.js';
 
 const HANDLERS: Handler[] = [];
-for (const [opcode, handler] of [...SORTER_OPERATIONS, ...CLIENT_OPERATIONS, ...AGENT_OPERATIONS]) {
+for (const [opcode, handler] of [
+  ...SORTER_OPERATIONS,
+  ...CLIENT_OPERATIONS,
+  ...AGENT_OPERATIONS,
+  ...LEDGER_OPERATIONS,
+]) {
   HANDLERS[opcode] = handler;
 }
 
 export class Interpreter {
   private readonly operands: Operands;
 
-  constructor(
-    tables: EngineTables,
-    cycle: Cycle,
-    kinds: number,
-    private readonly ops: Float64Array,
-  ) {
-    this.operands = new Operands(tables, cycle, kinds, ops);
+  constructor(tables: EngineTables, cycle: Cycle, kinds: number) {
+    this.operands = new Operands(tables, cycle, kinds);
   }
 
-  apply(length: number): void {
-    if (!Number.isInteger(length) || length < 0 || length > this.ops.length) {
-      throw new RangeError(`program length ${length} is not within the operation buffer of ${this.ops.length}`);
+  apply(ops: Float64Array, length: number): void {
+    if (!Number.isInteger(length) || length < 0 || length > ops.length) {
+      throw new RangeError(`program length ${length} is not within the operation buffer of ${ops.length}`);
     }
     const { operands } = this;
-    operands.start(length);
+    operands.start(ops, length);
     while (!operands.atEnd) {
       const handler = HANDLERS[operands.opcode()];
       if (handler === undefined) operands.fail('is not an operation');

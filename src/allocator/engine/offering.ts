@@ -5,16 +5,24 @@
  * Reserved, revocable and non-scalar resources are offered whole. Unreserved non-revocable scalars are cut to the
  * limits and headroom, plain amounts first, then other lots in order; indivisible lots are offered whole or not at all.
  */
-import { isQuotaLot, type AgentTable, type EngineLot } from './agent-table.js';
+import { type AgentTable, type EngineLot, isQuotaLot, piecesOf } from './agent-table.js';
 import { LOT_BARS, LotFlag } from './opcodes.js';
+import { copyLot, lotEnd } from './packed-lots.js';
 import type { QuotaHeadroom } from './quota-headroom.js';
 import type { RoleTable } from './role-table.js';
+import type { ValueStore } from './values.js';
+
+/** The exclusive upper bound of the numbers of descriptors. */
+const DESCRIPTORS = 1 << 24;
 
 export class Offering {
   private readonly roles: RoleTable;
   private readonly agents: AgentTable;
   private readonly headroom: QuotaHeadroom;
+  private readonly values: ValueStore;
   private readonly kinds: number;
+  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each one once. */
+  readonly grantedShared = new Set<number>();
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   readonly plain: Float64Array;
   lots = new Float64Array(16);
@@ -29,7 +37,8 @@ export class Offering {
   private readonly sums: Float64Array;
   private readonly governed: Float64Array;
 
-  constructor(tables: { roles: RoleTable; agents: AgentTable; headroom: QuotaHeadroom }) {
+  constructor(tables: { roles: RoleTable; agents: AgentTable; headroom: QuotaHeadroom; values: ValueStore }) {
+    this.values = tables.values;
     this.roles = tables.roles;
     this.agents = tables.agents;
     this.headroom = tables.headroom;
@@ -52,7 +61,7 @@ export class Offering {
 
   /** Shapes an offer of all available resources of the agent. */
   takeAll(agent: number): void {
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     this.reserveLots(lots.length);
     this.guaranteed = false;
     const from = agent * this.kinds;
@@ -74,15 +83,16 @@ export class Offering {
   }
 
   /** Finds which lots the role may use; false when nothing is left for the role. */
-  beginRole(agent: number, role: number, run: number): boolean {
+  beginRole(agent: number, role: number): boolean {
     if (this.agents.taken[agent] === 1) return false;
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     this.reserveLots(lots.length);
     let any = false;
     for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) if (this.agents.plain[i]! > 0) any = true;
     for (let l = 0; l < lots.length; l++) {
       const lot = lots[l]!;
-      const spent = lot.amount <= 0 || ((lot.flags & LotFlag.SHARED) !== 0 && lot.offeredRun === run);
+      const isShared = (lot.flags & LotFlag.SHARED) !== 0;
+      const spent = lot.amount <= 0 || (isShared && this.grantedShared.has(agent * DESCRIPTORS + lot.identity));
       const usable = !spent && (lot.role < 0 || this.roles.mayUse(role, lot.role));
       this.usable[l] = usable ? 1 : 0;
       if (usable) any = true;
@@ -92,7 +102,7 @@ export class Offering {
 
   /** Selects the resources of the role that the client's capabilities cover. */
   private readable(agent: number, can: number): void {
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     const from = agent * this.kinds;
     for (let k = 0; k < this.kinds; k++) this.plain[k] = this.agents.plain[from + k]!;
     for (let l = 0; l < lots.length; l++) {
@@ -144,7 +154,7 @@ export class Offering {
   isWithheld(agent: number, least: Float64Array | null): boolean {
     const { roles, sums } = this;
     this.takeAll(agent);
-    this.cutToHeadroom(this.agents.lots[agent]!);
+    this.cutToHeadroom(this.agents.lots(agent));
     this.sumUp(agent);
 
     for (let k = 0; least !== null && k < this.kinds; k++) if (sums[k]! < least[k]!) return true;
@@ -156,7 +166,7 @@ export class Offering {
 
   /** Stage 2: shapes the client's offer; false if it is empty. */
   shape(agent: number, role: number, can: number): boolean {
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     this.guaranteed = false;
     this.readable(agent, can);
     const top = this.roles.topRole[role]!;
@@ -173,7 +183,7 @@ export class Offering {
    * without progress.
    */
   shapeGuarantee(agent: number, role: number, can: number): boolean {
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     const { kinds, plain, budget, guaranteedPlain, guaranteedLots } = this;
     this.readable(agent, can);
     this.guaranteed = true;
@@ -223,7 +233,7 @@ export class Offering {
       if (guaranteedPlain[k]! > plain[k]!) guaranteedPlain[k] = plain[k]!;
       if (guaranteedPlain[k]! > 0) progress = true;
     }
-    for (let l = 0; l < this.agents.lots[agent]!.length; l++) {
+    for (let l = 0; l < this.agents.lots(agent).length; l++) {
       if (guaranteedLots[l]! > lots[l]!) guaranteedLots[l] = lots[l]!;
       if (guaranteedLots[l]! > 0) progress = true;
     }
@@ -244,7 +254,7 @@ export class Offering {
 
   /** Writes the shaped offer's amount of each kind into `sums`. */
   private sumUp(agent: number): void {
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     for (let k = 0; k < this.kinds; k++) this.sums[k] = this.plain[k]!;
     for (let l = 0; l < lots.length; l++) this.sums[lots[l]!.kind]! += this.lots[l]!;
   }
@@ -254,31 +264,53 @@ export class Offering {
     for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
       if (this.plain[k]! !== this.agents.plain[i]!) return false;
     }
-    const lots = this.agents.lots[agent]!;
+    const lots = this.agents.lots(agent);
     for (let l = 0; l < lots.length; l++) {
       if (this.lots[l]! !== lots[l]!.amount || (lots[l]!.flags & LotFlag.SHARED) !== 0) return false;
     }
     return true;
   }
 
-  /**
-   * Removes the shaped offer from the agent and counts it in headroom, quota and guarantees. `isWhole`: it is all that
-   * the agent has left.
-   */
-  settle(agent: number, top: number, run: number, isWhole: boolean): void {
+  /** The shaped offer as a value; the caller gets its reference. Ranges and sets are whole. */
+  toValue(agent: number): number {
+    const { values } = this;
+    const { cells } = values;
+    const available = this.agents.available(agent);
+    const out = values.draftFor(values.length(available));
+    let to = 0;
+    let l = 0;
+
+    for (let lot = values.begin(available), end = values.end(available); lot < end; lot = lotEnd(cells, lot)) {
+      const { kind, flags } = values.descriptors.list[cells[lot]!]!;
+      const isCounted = (flags & (LotFlag.INDIVISIBLE | LotFlag.SHARED)) !== 0;
+      let amount = flags === 0 ? this.plain[kind]! : 0;
+      for (let pieces = flags === 0 ? 0 : piecesOf(flags, cells[lot + 1]!); pieces > 0; pieces--, l++) {
+        amount += isCounted ? Number(this.lots[l]! > 0) : this.lots[l]!;
+      }
+      if (!(amount > 0)) continue;
+
+      copyLot(cells, lot, out, to);
+      if ((flags & LotFlag.NON_SCALAR) === 0) out[to + 1] = amount;
+      to = lotEnd(out, to);
+    }
+    return values.make(out, 0, to);
+  }
+
+  /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
+  settle(agent: number, top: number): void {
     const { kinds, allocated, agents, roles } = this;
     for (let k = 0, c = top * kinds; k < kinds; k++, c++) {
       allocated[k] = this.plain[k]!;
       roles.consumed[c]! += this.plain[k]!;
       if (this.guaranteed) this.headroom.meet(k, this.guaranteedPlain[k]!);
     }
-    const lots = agents.lots[agent]!;
+    const lots = agents.lots(agent);
     for (let l = 0; l < lots.length; l++) {
       const amount = this.lots[l]!;
       if (amount <= 0) continue;
       const lot = lots[l]!;
       if ((lot.flags & LotFlag.SHARED) !== 0) {
-        lot.offeredRun = run;
+        this.grantedShared.add(agent * DESCRIPTORS + lot.identity);
         continue;
       }
       if ((lot.flags & LotFlag.NON_SCALAR) === 0) allocated[lot.kind]! += amount;
@@ -286,15 +318,12 @@ export class Offering {
       roles.consumed[top * kinds + lot.kind]! += amount;
       if (this.guaranteed) this.headroom.meet(lot.kind, this.guaranteedLots[l]!);
     }
-    if (isWhole) agents.takeAll(agent);
-    else agents.take(agent, this.plain, this.lots);
   }
 
   /** As `settle` for all that an agent has left, without a shaped offer. REQUIRES: stage 2, a uniform agent. */
   settleAll(agent: number, top: number): void {
     const { kinds, governed, agents, roles } = this;
-    agents.sum(agent, 1, this.allocated, governed);
+    agents.sum(agent, this.allocated, governed);
     for (let k = 0, c = top * kinds; k < kinds; k++, c++) roles.consumed[c]! += governed[k]!;
-    agents.takeAll(agent);
   }
 }

@@ -1,6 +1,9 @@
 /**
  * The instruction set of an engine. A program is a sequence of doubles: an opcode, then its operands; `K` stands for
- * one vector of `kinds` amounts. Codes are append-only and identical in `native/core/opcodes.h`.
+ * one vector of `kinds` amounts, and `V` for a value: the length of its packed lots, then the lots (packed-lots.ts).
+ * Codes are never reused, and identical in `native/core/opcodes.h`.
+ *
+ * An operation with an output replaces that of earlier ones. The caller finds it in `AllocationEngine.amounts`.
  */
 export const Op = {
   /** K: totals of the cluster, against which every share is measured. */
@@ -33,39 +36,27 @@ export const Op = {
    * client, frameworkNode, role, lacks (bits of AgentBar), can (bits of LotBar), minimum set, constraint (-1: none).
    */
   SET_CLIENT: 14,
-  /** client. */
+  /** client: it must hold nothing. */
   REMOVE_CLIENT: 15,
   /** agent, ordinal, offerable (0 or 1), bars (bits of AgentBar). */
   SET_AGENT: 16,
-  /** agent. */
+  /** agent: it must have no refusals. Its holdings end. */
   REMOVE_AGENT: 17,
-  /** agent, K plain amounts, lots, then per lot: descriptor, kind, flags, role (-1), amount, value (-1). */
-  SET_AVAILABLE: 18,
-  /** refusal, agent, K plain amounts, lots, then per lot: descriptor, amount, value (-1). */
-  ADD_REFUSAL: 19,
-  /** refusal. */
-  REMOVE_REFUSAL: 20,
-  /** refusal, client, refused: 1 adds a filter of the client, 0 removes one. */
-  SET_REFUSED: 21,
   /** minimum set, alternatives, then per alternative: entries, then per entry: kind, amount. */
   SET_MINIMUM: 22,
   /** constraint, agent, excluded (0 or 1). */
   SET_EXCLUDED: 23,
   /** agent: a candidate of the next cycle over named agents. */
   NAME_AGENT: 24,
-  /** client, agent, descriptor, kind, amount, copies (may be negative): a shared lot counts once per sorter node. */
-  HOLD_SHARED: 25,
   /** from, to: gives `to` the amounts, grants and shared copies of `from`. */
   COPY_NODE: 26,
   /**
    * client, grants, K, K quota-governed: adds to the client's leaf, the role's leaf and their ancestors, and the second
-   * vector to the quota consumption.
+   * vector to the quota consumption. The ledger does not change.
    */
   HOLD: 27,
-  /** node, agent, descriptor, kind, amount, copies: as HOLD_SHARED, for one leaf of a sorter without agents. */
+  /** node, agent, descriptor, kind, amount, copies (may be negative): a shared lot in a sorter without a ledger. */
   HOLD_SHARED_NODE: 28,
-  /** value, numbers, then begin and end of each range: the content of a non-scalar lot. Defined once. */
-  DEFINE_VALUE: 29,
   /** client, limit (-1: none): maximum number of further grants, until the next limit. A new client has none. */
   SET_ROOM: 30,
   /** grants (0: unlimited): the maximum number of grants in a cycle; agents that it did not visit stay open. */
@@ -80,14 +71,6 @@ export const Op = {
    * per entry: kind, amount > 0. A new client states none.
    */
   SET_DEMAND: 33,
-  /**
-   * client, agent, refusal (-1: none): the client returns all that the last grant on the agent gave it, and declined
-   * it. Only after a grant of all resources (`GRANT_WHOLE`) and before the next SET_AVAILABLE; otherwise nothing
-   * returns.
-   */
-  RECOVER: 34,
-  /** from, agents, then each agent: gives them what `from` has available, or had before a grant of all resources. */
-  COPY_AVAILABLE: 35,
   /** word, 32 bits: as NAME_AGENT for the agent `32 * word + i` of each bit i. Unknown agents have no effect. */
   NAME_AGENTS: 36,
   /** constraint: it excludes all agents that exist now. */
@@ -100,6 +83,62 @@ export const Op = {
   ALLOW_OVERDRAFT: 40,
   /** client: its demand is a gang until the next SET_DEMAND, so it takes all that fits on a contended agent. */
   MARK_GANG: 41,
+  /**
+   * descriptor (the next free number), then an earlier descriptor of the same resource; or -1, kind, flags, role (-1:
+   * none), unit, the length of the key, and the key. `EngineDescriptor` explains them.
+   */
+  DEFINE_DESCRIPTOR: 42,
+  /** V, agents, then each agent: replaces their totals. Their holdings stay. */
+  SET_AGENT_TOTALS: 43,
+  /** client, agent, grants, V: the client gets the resources outside of a cycle, even if they are not free. */
+  ADD_HOLDING: 44,
+  /** agent, V: a framework that is no client yet holds the resources. */
+  ADD_UNCLAIMED: 45,
+  /** agent: undoes ADD_UNCLAIMED. */
+  DROP_UNCLAIMED: 46,
+  /** agent, V: replaces the resources that cycles must not offer there. */
+  WITHHOLD: 47,
+  /** V: a value for the next RELEASE. Staged values, returns and uses are each numbered from 0. */
+  STAGE_VALUE: 48,
+  /** client, agent, staged value, declined (0 or 1): the client gives the value back at the next RELEASE. */
+  STAGE_RETURN: 49,
+  /** staged return, staged value: the client keeps this part of the return. */
+  STAGE_USE: 50,
+  /**
+   * only check (0 or 1): releases all staged returns or none, and empties the stage. Output: a `ReleaseVerdict` and its
+   * number; then for each released return the refusal of its filter (-1: none).
+   */
+  RELEASE: 51,
+  /** client: releases all its holdings. Output: their number, then their agents. */
+  RELEASE_CLIENT: 52,
+  /** client, agent, V: the client declines the resources. Output: the refusal. */
+  ADD_FILTER: 53,
+  /** refusal, client: ends one filter. The last one removes the refusal. */
+  END_FILTER: 54,
+  /** agent. Output: overcommitted (0 or 1), then V: what is free, withheld or not. */
+  READ_FREE: 55,
+  /** client, agent. Output: V. */
+  READ_HOLDING: 56,
+  /** agent. Output: holdings, then per holding, oldest first: client (-1: unclaimed), V. */
+  READ_HOLDINGS: 57,
+  /** client. Output: the number of agents on which it holds something. */
+  COUNT_HOLDINGS: 58,
+  /** agent, V. Output: the agent's refusals that contain the resources, then -1. */
+  FIND_REFUSALS: 59,
+  /** refusal. Output: agent, V. */
+  READ_REFUSAL: 60,
+  /** Output: the number of values in the ledger, and the cells that it has for them. Tests find leaks with it. */
+  READ_MEMORY: 61,
+} as const;
+
+/** The results of `Op.RELEASE`. */
+export const ReleaseVerdict = {
+  /** With the number of returns. */
+  VALID: 0,
+  /** With the first return that its client does not hold. */
+  NOT_HELD: 1,
+  /** With the first use that does not fit into what is left of its return. */
+  MISFIT: 2,
 } as const;
 
 /** States of a sorter node. */
@@ -115,6 +154,9 @@ export const LotFlag = {
   /** With disk information or a resource provider: not interchangeable with other amounts of its kind. */
   SPECIAL: 64,
 } as const;
+
+/** Lot flags that keep a lot out of the quantities which quota and headroom count. */
+export const OUTSIDE_QUOTA = LotFlag.NON_SCALAR | LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED;
 
 /** Lot flags that need a capability of the client; without it the lot is not offered. */
 export const LOT_BARS = LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.REFINED;

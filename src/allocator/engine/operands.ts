@@ -6,6 +6,9 @@
  * limits may be infinite.
  */
 import type { Cycle } from './cycle.js';
+import { LotFlag } from './opcodes.js';
+import { LOT_HEAD } from './packed-lots.js';
+import { Returns } from './returns.js';
 import type { EngineTables } from './tables.js';
 
 const MAX_ID = 1 << 24;
@@ -22,22 +25,21 @@ export class Operands {
   private at = 0;
   private opAt = 0;
   private end = 0;
-  /** Buffers for the amounts that a client returns, and the part of them under quota. */
-  readonly returned: Float64Array;
-  readonly governed: Float64Array;
+  private ops: Float64Array = new Float64Array(0);
+  /** What the program has staged for its next RELEASE. */
+  readonly returns: Returns;
 
   constructor(
     readonly tables: EngineTables,
     readonly cycle: Cycle,
     readonly kinds: number,
-    private readonly ops: Float64Array,
   ) {
-    this.returned = new Float64Array(kinds);
-    this.governed = new Float64Array(kinds);
+    this.returns = new Returns(tables);
   }
 
   /** Begins a program of `length` numbers. */
-  start(length: number): void {
+  start(ops: Float64Array, length: number): void {
+    this.ops = ops;
     this.at = 0;
     this.end = length;
   }
@@ -165,20 +167,40 @@ export class Operands {
     return start;
   }
 
-  /** The number of a defined value, or -1. */
+  /** Reads a value into the store. The caller gets its reference, and must drop it even if a later check fails. */
   value(): number {
-    const value = this.idOrNone();
-    if (value >= 0) this.existing(value < this.tables.values.size, 'value');
-    return value;
+    const length = this.count();
+    const begin = this.at;
+    const end = begin + length;
+    if (end > this.end) this.fail('is cut off');
+
+    while (this.at < end) this.checkLot(end);
+    return this.tables.values.make(this.ops, begin, end);
   }
 
-  /** The content of a value. */
-  content(): number[] {
-    const count = this.count();
-    if (this.at + count > this.end || count % 2 !== 0) this.fail('has cut off values');
-    const content = Array.from(this.ops.subarray(this.at, this.at + count));
-    this.at += count;
-    return content;
+  /** Skips a valid lot of a value that ends at `end`. The order of lots is not checked: it cannot affect memory. */
+  private checkLot(end: number): void {
+    const { list } = this.tables.values.descriptors;
+    if (this.at + LOT_HEAD > end) this.fail('has a cut off lot');
+
+    const { flags } = list[this.integer(0, list.length)]!;
+    if ((flags & LotFlag.NON_SCALAR) !== 0) this.checkRanges(-this.integer(this.at + 1 - end, 0));
+    else if ((flags & (LotFlag.INDIVISIBLE | LotFlag.SHARED)) !== 0) this.integer(1, MAX_ID);
+    else this.positive();
+  }
+
+  private checkRanges(length: number): void {
+    const { ops } = this;
+    const end = this.at + length;
+    let isValid = length % 2 === 0;
+    let earliest = 0;
+    for (let at = this.at; isValid && at < end; at += 2) {
+      isValid = ops[at]! >= earliest && ops[at + 1]! >= ops[at]! && ops[at + 1]! <= Number.MAX_SAFE_INTEGER;
+      earliest = ops[at + 1]! + 2;
+    }
+
+    if (!isValid) this.fail('has bad ranges');
+    this.at = end;
   }
 
   get buffer(): Float64Array {

@@ -1,121 +1,127 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of native/core/refusals.
  *
- * A refusal has an agent, the declined resources, and the set of the clients that declined exactly these. It blocks an
- * offer to one of these clients if its resources contain the offer. The caller removes expired refusals.
+ * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. It blocks an offer
+ * to one of these clients if its value contains the offer. It exists while it has a filter; the caller ends filters.
+ *
+ * The list of an agent has all that is needed to skip a refusal, so a search rarely reads anything else.
  */
-import type { EngineLot } from './agent-table.js';
+import { AgentLists } from './agent-lists.js';
 import { ClientSets } from './client-sets.js';
-import { LotFlag } from './opcodes.js';
 import { grown } from './grown.js';
-import type { ValueTable } from './value-table.js';
+import type { ValueStore } from './values.js';
 
-export interface RefusedLot {
-  descriptor: number;
-  amount: number;
-  value: number;
-}
+const NONE = -1;
+
+/** The cells of an entry in an agent's list. It begins with the number of the refusal. */
+const WIDTH = 4;
+const VALUE = 1;
+const HASH = 2;
+/** The bit `client % 32` of each client that has ever had a filter in the refusal. */
+const CLIENT_BITS = 3;
 
 export class RefusalTable {
-  readonly kinds: number;
-  agent = new Int32Array(0);
-  plain = new Float64Array(0);
-  lots: RefusedLot[][] = [];
-  /** Dense chains by agent: visits read them in scattered order. The refusal before another one; -1: none. */
-  previous = new Int32Array(0);
-  private latestOf = new Int32Array(0);
+  private readonly lists = new AgentLists(WIDTH);
+  /** The agent of each refusal; -1 if the number is free. */
+  private agents = new Int32Array(0);
+  /** The numbers that were ever used are below it. */
+  private size = 0;
+  private readonly freeNumbers: number[] = [];
   private readonly clients = new ClientSets();
 
-  constructor(
-    kinds: number,
-    private readonly values: ValueTable,
-  ) {
-    this.kinds = kinds;
-  }
+  constructor(private readonly values: ValueStore) {}
 
-  /** Capacity of the table; ids are below it. */
-  get capacity(): number {
-    return this.agent.length;
-  }
-
-  /** The latest refusal of an agent; -1: none. */
-  latest(agent: number): number {
-    return agent < this.latestOf.length ? this.latestOf[agent]! : -1;
+  /** Makes room for the agents below `capacity`. */
+  reserve(capacity: number): void {
+    this.lists.reserve(capacity);
   }
 
   exists(refusal: number): boolean {
-    return refusal >= 0 && refusal < this.agent.length && this.agent[refusal]! >= 0;
+    return refusal >= 0 && refusal < this.size && this.agents[refusal] !== NONE;
   }
 
-  add(refusal: number, agent: number, vector: Float64Array, at: number, lots: RefusedLot[]): void {
-    const old = this.agent.length;
-    if (refusal >= old) {
-      const size = Math.max(16, old * 2, refusal + 1);
-      this.agent = grown(Int32Array, this.agent, size);
-      this.agent.fill(-1, old);
-      this.plain = grown(Float64Array, this.plain, size * this.kinds);
-      this.previous = grown(Int32Array, this.previous, size);
-      this.clients.reserve(size);
-    }
-    this.agent[refusal] = agent;
-    for (let k = 0, i = refusal * this.kinds; k < this.kinds; k++, i++) this.plain[i] = vector[at + k]!;
-    this.lots[refusal] = lots;
-    const known = this.latestOf.length;
-    if (agent >= known) this.latestOf = grown(Int32Array, this.latestOf, Math.max(64, agent * 2)).fill(-1, known);
-    this.previous[refusal] = this.latestOf[agent]!;
-    this.latestOf[agent] = refusal;
+  agentOf(refusal: number): number {
+    return this.agents[refusal]!;
   }
 
-  remove(refusal: number): void {
-    const { latestOf, previous } = this;
-    const agent = this.agent[refusal]!;
-    let later = latestOf[agent]!;
-    if (later === refusal) {
-      latestOf[agent] = previous[refusal]!;
-    } else {
-      while (previous[later] !== refusal) later = previous[later]!;
-      previous[later] = previous[refusal]!;
-    }
-    this.agent[refusal] = -1;
-    this.lots[refusal] = [];
-    this.clients.clear(refusal);
+  placeOf(refusal: number): number {
+    return this.lists.find(this.agentOf(refusal), refusal);
   }
 
-  /** Adds or removes one filter of the client. */
-  setRefused(refusal: number, client: number, refused: number): void {
-    if (refused === 1) this.clients.add(refusal, client);
-    else this.clients.remove(refusal, client);
+  /** The number of refusals on an agent. Their places are below it. */
+  count(agent: number): number {
+    return this.lists.count(agent);
   }
 
-  isRefusedBy(refusal: number, client: number): boolean {
-    return this.clients.has(refusal, client);
+  number(agent: number, place: number): number {
+    return this.lists.cells[this.lists.entry(agent, place)]!;
   }
 
-  /** Whether the declined resources contain an offer: plain amounts, and an amount for each lot of the agent. */
-  contains(refusal: number, plain: Float64Array, lots: readonly EngineLot[], amounts: Float64Array): boolean {
-    for (let k = 0, i = refusal * this.kinds; k < this.kinds; k++, i++) {
-      if (plain[k]! > this.plain[i]!) return false;
-    }
-    for (let l = 0; l < lots.length; l++) {
-      if (amounts[l]! > 0 && !this.containsLot(refusal, lots, amounts, l)) return false;
-    }
+  value(agent: number, place: number): number {
+    return this.lists.cells[this.lists.entry(agent, place) + VALUE]!;
+  }
+
+  isRefusedBy(agent: number, place: number, client: number): boolean {
+    const { cells } = this.lists;
+    const entry = this.lists.entry(agent, place);
+    return (cells[entry + CLIENT_BITS]! & (1 << client)) !== 0 && this.clients.has(cells[entry]!, client);
+  }
+
+  /** Adds a filter of the client, and returns its refusal. */
+  addFilter(client: number, agent: number, value: number): number {
+    const entry = this.entryFor(agent, value);
+    const { cells } = this.lists;
+    cells[entry + CLIENT_BITS]! |= 1 << client;
+    this.clients.add(cells[entry]!, client);
+    return cells[entry]!;
+  }
+
+  /** Ends one filter of the client; false if it has none in this refusal. */
+  endFilter(refusal: number, client: number): boolean {
+    if (!this.clients.has(refusal, client)) return false;
+
+    this.clients.remove(refusal, client);
+    if (this.clients.isEmpty(refusal)) this.remove(refusal);
     return true;
   }
 
-  /** For n equal indivisible lots, n of the declined lots must be equal to them. */
-  private containsLot(refusal: number, lots: readonly EngineLot[], amounts: Float64Array, l: number): boolean {
-    const lot = lots[l]!;
-    const indivisible = (lot.flags & LotFlag.INDIVISIBLE) !== 0;
-    let before = 0;
-    for (let i = l - 1; indivisible && i >= 0 && lots[i]!.descriptor === lot.descriptor; i--) {
-      if (amounts[i]! === amounts[l]!) before++;
+  /** The entry of the agent's refusal with this value; a new one if there is none. */
+  private entryFor(agent: number, value: number): number {
+    const { lists, values } = this;
+    const hash = values.hash(value);
+    for (let place = lists.count(agent) - 1; place >= 0; place--) {
+      const entry = lists.entry(agent, place);
+      if (lists.cells[entry + HASH] === hash && values.isSame(lists.cells[entry + VALUE]!, value)) return entry;
     }
-    for (const refused of this.lots[refusal]!) {
-      if (refused.descriptor !== lot.descriptor) continue;
-      if ((lot.flags & LotFlag.NON_SCALAR) !== 0) return this.values.contains(refused.value, lot.value);
-      if (!indivisible) return refused.amount >= amounts[l]!;
-      if (refused.amount === amounts[l]! && before-- === 0) return true;
+
+    const entry = lists.append(agent);
+    const { cells } = lists;
+    cells[entry] = this.takeNumber(agent);
+    cells[entry + VALUE] = values.keep(value);
+    cells[entry + HASH] = hash;
+    cells[entry + CLIENT_BITS] = 0;
+    return entry;
+  }
+
+  private takeNumber(agent: number): number {
+    const refusal = this.freeNumbers.pop() ?? this.size++;
+    if (refusal === this.agents.length) {
+      this.agents = grown(Int32Array, this.agents, Math.max(16, 2 * refusal));
+      this.clients.reserve(this.agents.length);
     }
-    return false;
+
+    this.agents[refusal] = agent;
+    return refusal;
+  }
+
+  private remove(refusal: number): void {
+    const agent = this.agentOf(refusal);
+    const place = this.placeOf(refusal);
+    this.values.drop(this.value(agent, place));
+    this.lists.remove(agent, place);
+
+    this.clients.clear(refusal);
+    this.agents[refusal] = NONE;
+    this.freeNumbers.push(refusal);
   }
 }

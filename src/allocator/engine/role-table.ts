@@ -151,6 +151,18 @@ export class RoleTable {
     this.treeSalt[role] = treeSalt;
   }
 
+  /** Adds `kinds` amounts from `at` on to the consumption of the role's top-level role. Returns whether that has a quota. */
+  consume(role: number, vector: Float64Array, at: number): boolean {
+    const top = this.topRole[role]!;
+    const hasQuota = this.hasLimits[top] === 1 || this.hasGuarantees[top] === 1;
+    for (let k = 0, i = top * this.kinds; k < this.kinds; k++, i++) {
+      const amount = vector[at + k]!;
+      this.consumed[i]! += amount;
+      if (amount < 0 && hasQuota) this.relax(role);
+    }
+    return hasQuota;
+  }
+
   /** The clients below the role's top-level role may accept more than in the last cycle. */
   relax(role: number): void {
     const top = this.topRole[role]!;

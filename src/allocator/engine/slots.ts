@@ -143,8 +143,8 @@ export class Slots {
   /** Whether a competitor has an offer filter on the agent. */
   private isDeclined(agent: number): boolean {
     const { refusals } = this.tables;
-    for (let refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous[refusal]!) {
-      for (const client of this.competitors) if (refusals.isRefusedBy(refusal, client)) return true;
+    for (let place = 0; place < refusals.count(agent); place++) {
+      for (const client of this.competitors) if (refusals.isRefusedBy(agent, place, client)) return true;
     }
     return false;
   }
@@ -156,11 +156,7 @@ export class Slots {
     for (let k = 0; k < agents.kinds; k++) {
       if (size[k] === 0) continue;
 
-      let amount = agents.plain[agent * agents.kinds + k]!;
-      for (const lot of agents.lots[agent]!) {
-        if (lot.kind === k && (lot.flags & (NOT_FOR_TASKS | ignored)) === 0) amount += lot.amount;
-      }
-      times = Math.min(times, amount / size[k]!);
+      times = Math.min(times, agents.amountWithout(agent, k, NOT_FOR_TASKS | ignored) / size[k]!);
     }
     return Math.floor(times);
   }

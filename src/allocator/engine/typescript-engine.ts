@@ -5,6 +5,7 @@
 import { AgentTable } from './agent-table.js';
 import { Cycle } from './cycle.js';
 import { DemandTable } from './demand.js';
+import { DescriptorTable } from './descriptors.js';
 import {
   type AllocationEngine,
   checkOptions,
@@ -13,8 +14,11 @@ import {
   OPS_CAPACITY,
 } from './engine.js';
 import { GrantList } from './grants.js';
+import { HoldingTable } from './holdings.js';
 import { Interpreter } from './interpreter.js';
 import { KeyedForest } from './keyed-forest.js';
+import { Ledger } from './ledger.js';
+import { Output } from './output.js';
 import { QuotaHeadroom } from './quota-headroom.js';
 import { ReadyClients } from './ready-clients.js';
 import { RefusalTable } from './refusals.js';
@@ -22,14 +26,14 @@ import { RoleTable } from './role-table.js';
 import { SharedHolds } from './shared-holds.js';
 import { Shuffles } from './shuffle.js';
 import { SorterForest } from './sorter-forest.js';
-import { ValueTable } from './value-table.js';
+import { ValueStore } from './values.js';
 import type { EngineTables } from './tables.js';
 import { Visit, type VisitMaker } from './visit.js';
 
 export class TypeScriptEngine implements AllocationEngine {
   readonly name = 'typescript';
   readonly kinds: number;
-  readonly ops = new Float64Array(OPS_CAPACITY);
+  ops = new Float64Array(OPS_CAPACITY);
   private readonly tables: EngineTables;
   private readonly work: EngineCounters = { cycles: 0, visits: 0, clientChecks: 0, grants: 0, sorts: 0 };
   private readonly cycleOfTables: Cycle;
@@ -44,24 +48,24 @@ export class TypeScriptEngine implements AllocationEngine {
     this.keyed = options.sortKeys === undefined ? null : new KeyedForest(options, options.sortKeys);
     const forest = this.keyed ?? new SorterForest(options.kinds, options.incremental, options.hierarchicalRoles);
     const roles = new RoleTable(options.kinds);
-    const agents = new AgentTable(options.kinds);
+    const values = new ValueStore(new DescriptorTable());
+    const agents = new AgentTable(options.kinds, values);
     const demands = new DemandTable();
-    const values = new ValueTable();
+    const output = new Output(values);
+    const booked = { forest, roles, agents, values, holdings: new HoldingTable(), holds: new SharedHolds(forest) };
     this.tables = {
-      forest,
-      roles,
-      agents,
+      ...booked,
       demands,
-      values,
+      ledger: new Ledger(booked),
       ready: new ReadyClients(forest, roles, demands),
-      refusals: new RefusalTable(options.kinds, values),
-      holds: new SharedHolds(forest),
+      refusals: new RefusalTable(values),
       headroom: new QuotaHeadroom(roles, agents),
-      grants: new GrantList(),
+      grants: new GrantList(values, output),
+      output,
       excluded: [],
     };
     this.cycleOfTables = new Cycle(this.tables, options, this.work, makeVisit);
-    this.interpreter = new Interpreter(this.tables, this.cycleOfTables, options.kinds, this.ops);
+    this.interpreter = new Interpreter(this.tables, this.cycleOfTables, options.kinds);
   }
 
   get grants(): Int32Array {
@@ -69,7 +73,7 @@ export class TypeScriptEngine implements AllocationEngine {
   }
 
   get amounts(): Float64Array {
-    return this.tables.grants.amounts;
+    return this.tables.output.numbers;
   }
 
   private mustBeOpen(): void {
@@ -77,9 +81,13 @@ export class TypeScriptEngine implements AllocationEngine {
     if (this.keyed?.failure) throw this.keyed.failure;
   }
 
+  enlarge(length: number): void {
+    this.ops = new Float64Array(length);
+  }
+
   apply(length: number): void {
     this.mustBeOpen();
-    this.interpreter.apply(length);
+    this.interpreter.apply(this.ops, length);
   }
 
   cycle(run: number, allAgents: boolean): number {

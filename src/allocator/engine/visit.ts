@@ -10,10 +10,12 @@ import { Contention } from './contention.js';
 import { type CutMode, TaskCut } from './demand.js';
 import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
+import { NO_TASKS } from './grants.js';
 import { Offering } from './offering.js';
-import { LotFlag, NodeState } from './opcodes.js';
+import { NodeState } from './opcodes.js';
 import { type Shuffle, Shuffles } from './shuffle.js';
 import type { EngineTables } from './tables.js';
+import { EMPTY } from './values.js';
 
 /** Creates the visits of an engine; explaining-visit.ts creates those for explanations. */
 export type VisitMaker = (tables: EngineTables, options: EngineOptions, counters: EngineCounters) => Visit;
@@ -63,6 +65,10 @@ export class Visit {
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
     this.contention = new Contention(tables, options, this);
     this.division = new Division(tables);
+  }
+
+  beginCycle(): void {
+    if (this.offering.grantedShared.size > 0) this.offering.grantedShared.clear();
   }
 
   /** False if the stage has no role to serve. */
@@ -179,7 +185,7 @@ export class Visit {
       return false;
     }
 
-    division.book(client, this.offering, this.taskCut.tasks, this.run);
+    division.book(client, this.offering, this.taskCut.tasks);
     this.anythingLeft = false;
     return true;
   }
@@ -203,11 +209,7 @@ export class Visit {
     const { roles } = this.tables;
     const role = roles.clientRole[client]!;
     if (stage === 1 && !roles.isUnmet(role)) return false;
-    return (
-      this.isEligible(client) &&
-      this.offering.beginRole(this.agent, role, this.run) &&
-      this.shapeFor(role, client, stage)
-    );
+    return this.isEligible(client) && this.offering.beginRole(this.agent, role) && this.shapeFor(role, client, stage);
   }
 
   private shuffleRoles(): void {
@@ -238,11 +240,7 @@ export class Visit {
       if (roles.hasGuarantees[role] === 1 && roles.isUnmet(role)) this.walkClients(role);
     } else if (this.cutMode === 'step') {
       this.walkClients(role);
-    } else if (
-      agents.uniform[this.agent] === 1 &&
-      !headroom.requiredAny &&
-      roles.hasLimits[roles.topRole[role]!] === 0
-    ) {
+    } else if (agents.isUniform(this.agent) && !headroom.requiredAny && roles.hasLimits[roles.topRole[role]!] === 0) {
       this.walkClientsForWhole(role);
     } else if (!this.offering.isPointless(this.agent, role)) {
       this.walkClients(role);
@@ -296,20 +294,17 @@ export class Visit {
   /** Whether the client declined resources on this agent that cover all that is left. */
   protected refusesWhole(client: number): boolean {
     const { refusals } = this.tables;
-    let at = 0;
-    for (let refusal = refusals.latest(this.agent); refusal >= 0; refusal = refusals.previous[refusal]!, at++) {
-      if (refusals.isRefusedBy(refusal, client) && this.coversWhole(refusal, at)) return true;
+    for (let place = refusals.count(this.agent) - 1; place >= 0; place--) {
+      if (refusals.isRefusedBy(this.agent, place, client) && this.coversWhole(place)) return true;
     }
     return false;
   }
 
-  private coversWhole(refusal: number, at: number): boolean {
+  private coversWhole(at: number): boolean {
     const known = this.coverVerdicts[at];
     if (known === this.remainder || known === -this.remainder) return known > 0;
-    const { agents, refusals } = this.tables;
-    const { agent, offering } = this;
-    offering.takeAll(agent);
-    const covers = refusals.contains(refusal, offering.plain, agents.lots[agent]!, offering.lots);
+    const { agents, refusals, values } = this.tables;
+    const covers = values.contains(refusals.value(this.agent, at), agents.available(this.agent));
     while (this.coverVerdicts.length < at) this.coverVerdicts.push(0);
     this.coverVerdicts[at] = covers ? this.remainder : -this.remainder;
     return covers;
@@ -340,7 +335,7 @@ export class Visit {
     this.isAnyRoleWalked = true;
     const { forest, ready, roles } = this.tables;
     const root = roles.frameworkRoot[role]!;
-    if (!forest.isRoot(root) || !this.offering.beginRole(this.agent, role, this.run)) return;
+    if (!forest.isRoot(root) || !this.offering.beginRole(this.agent, role)) return;
     if (this.options.randomFrameworks) {
       const shuffle = this.shuffleOf(role, root);
       for (let node = shuffle.next(); node >= 0; node = shuffle.next()) {
@@ -364,7 +359,7 @@ export class Visit {
     if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client, this.stage)) return true;
     this.grant(client);
     if (!this.anythingLeft) return false;
-    return (this.stage === 2 || this.tables.roles.isUnmet(role)) && this.offering.beginRole(this.agent, role, this.run);
+    return (this.stage === 2 || this.tables.roles.isUnmet(role)) && this.offering.beginRole(this.agent, role);
   }
 
   /** Whether the client is ready, and may use the agent. */
@@ -397,7 +392,7 @@ export class Visit {
     const { agent, offering } = this;
     const requests = demands.of(client);
     const mode = demands.isDivisible(client) ? this.cutMode : 'all';
-    if (!this.taskCut.cut(agent, agents.lots[agent]!, offering.plain, offering.lots, requests, mode)) return false;
+    if (!this.taskCut.cut(agent, agents.lots(agent), offering.plain, offering.lots, requests, mode)) return false;
     // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
     if (demands.isMixed(client)) agents.grantedRun[agent] = this.run;
     return offering.trimGuarantee(agent);
@@ -405,13 +400,18 @@ export class Visit {
 
   /** Whether the client declined resources on this agent that cover the shaped offer. */
   protected isRefused(client: number): boolean {
-    const { agents, refusals } = this.tables;
-    const { agent, offering } = this;
-    for (let refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous[refusal]!) {
-      if (!refusals.isRefusedBy(refusal, client)) continue;
-      if (refusals.contains(refusal, offering.plain, agents.lots[agent]!, offering.lots)) return true;
+    const { refusals, values } = this.tables;
+    let offer = EMPTY;
+    let isCovered = false;
+    for (let at = refusals.count(this.agent) - 1; at >= 0 && !isCovered; at--) {
+      if (!refusals.isRefusedBy(this.agent, at, client)) continue;
+
+      if (offer === EMPTY) offer = this.offering.toValue(this.agent);
+      isCovered = values.contains(refusals.value(this.agent, at), offer);
     }
-    return false;
+
+    values.drop(offer);
+    return isCovered;
   }
 
   protected isExcluded(client: number): boolean {
@@ -449,36 +449,43 @@ export class Visit {
 
   /** Grants all that the agent has left. */
   private grantAll(client: number): void {
-    const { roles, grants } = this.tables;
-    grants.addWhole(client, this.agent);
+    const { agents, grants, ledger, roles } = this.tables;
+    grants.add(client, this.agent, agents.available(this.agent), NO_TASKS);
     this.offering.settleAll(this.agent, roles.topRole[roles.clientRole[client]!]!);
+    ledger.grantAll(client, this.agent);
     this.count(client);
     this.anythingLeft = false;
   }
 
-  /** Grants the shaped offer: removes it from the agent, and counts it in both sorters and quota. */
+  /** Grants the shaped offer: moves it from the agent to the client, and counts it in both sorters and quota. */
   private grant(client: number): void {
-    const { roles, agents, holds, headroom, grants } = this.tables;
-    const { agent, offering } = this;
+    const { headroom, roles } = this.tables;
     const role = roles.clientRole[client]!;
-    const clientNode = roles.clientNode[client]!;
-    const roleNode = roles.roleNode[role]!;
-    const lots = agents.lots[agent]!;
-    const isWhole = this.taskCut.count === 0 && offering.isWhole(agent);
-    if (isWhole) grants.addWhole(client, agent);
-    else grants.addPartial(client, agent, offering.plain, offering.lots, lots.length, this.taskCut);
-    offering.settle(agent, roles.topRole[role]!, this.run, isWhole);
+    this.offering.settle(this.agent, roles.topRole[role]!);
+    this.book(client);
     this.count(client);
+
     if (this.stage === 1) {
+      const roleNode = roles.roleNode[role]!;
       headroom.recount();
       if (roleNode >= 0 && !roles.isUnmet(role)) this.unmetNodes[roleNode] = 0;
     }
-    for (let l = 0; l < lots.length; l++) {
-      const lot = lots[l]!;
-      if (offering.lots[l]! <= 0 || (lot.flags & LotFlag.SHARED) === 0) continue;
-      holds.change(clientNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
-      holds.change(roleNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
-    }
     this.anythingLeft = this.isWorthOffering();
+  }
+
+  /** Enters the shaped offer in the list of grants and in the ledger. */
+  private book(client: number): void {
+    const { agents, grants, ledger, values } = this.tables;
+    const { agent, offering } = this;
+    if (offering.isWhole(agent)) {
+      grants.add(client, agent, agents.available(agent), this.taskCut);
+      ledger.grantAll(client, agent);
+      return;
+    }
+
+    const granted = offering.toValue(agent);
+    grants.add(client, agent, granted, this.taskCut);
+    ledger.grant(client, agent, granted);
+    values.drop(granted);
   }
 }

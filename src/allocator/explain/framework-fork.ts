@@ -3,7 +3,9 @@
  * other frameworks and agents take part as sums, in quota and headroom, so the cost depends on the number of its agents
  * alone. The allocator's own engine is not involved.
  */
-import type { Resources } from '../../resources/resources.js';
+import { describeBare } from '../../resources/descriptor.js';
+import { scalarLot } from '../../resources/lot.js';
+import { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { EngineFactory } from '../engine/engine.js';
 import { isExcluded } from '../filters/constraint-rows.js';
@@ -12,14 +14,13 @@ import { Encoding } from '../program/encoding.js';
 import type { Verdict } from '../engine/explaining-visit.js';
 import { explainingEngine } from './explain.js';
 import type { Client, RequestRecord } from '../model.js';
+import { EngineLedger } from '../program/ledger.js';
 import type { EngineProgram, ProgramRequest } from '../program/program.js';
 import { isDefaultQuota, type Quota } from '../roles/role-tree.js';
 import {
-  AGENTS_PER_STEP,
   barsOf,
   canOf,
   type Consumption,
-  consumptionOf,
   isOfferable,
   lacksOf,
   minimumOf,
@@ -50,16 +51,26 @@ export interface QuotaLoad {
   readonly headroom: Float64Array;
 }
 
-/** Counts the load, in steps of some agents; null if there are no quotas. */
-export function* quotaLoadOf(state: AllocatorState): Generator<undefined, QuotaLoad | null> {
-  if (![...state.roleTree.roles()].some((role) => !isDefaultQuota(role.quota))) return null;
-  const { encoding } = state;
-  const consumed = yield* consumptionOf(state);
-  const headroom = new Float64Array(encoding.kinds);
-  let count = 0;
-  for (const agent of state.agents.values()) {
-    addGoverned(encoding, agent.available, 1, headroom);
-    if (++count % AGENTS_PER_STEP === 0) yield;
+/** Reads the load from the engine; null if there are no quotas. */
+export function quotaLoadOf({ encoding, ledger, program, roleTree, scheduler }: AllocatorState): QuotaLoad | null {
+  const roles = [...roleTree.roles()];
+  if (roles.every((role) => isDefaultQuota(role.quota))) return null;
+
+  const { kinds } = encoding;
+  const row = new Float64Array(2 * kinds);
+  const consumed = new Map<string, Float64Array>();
+  for (const { name } of roles.filter(({ parent }) => parent === null)) {
+    const number = encoding.role(name);
+    program.flush();
+    program.engine.readQuota!(number, row);
+    consumed.set(name, row.slice(0, kinds));
+  }
+
+  // The engine's headroom lacks the free resources that are withheld.
+  const headroom = row.slice(kinds);
+  for (const [index, withheld] of scheduler.withheld) {
+    const free = ledger.freeOn(index);
+    addGoverned(encoding, free.minus(free.minus(withheld)), 1, headroom);
   }
   return { encoding, consumed, headroom };
 }
@@ -92,19 +103,20 @@ export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOp
   const unlimited = { offersPerRun: Infinity, maxHashedAgents: Infinity };
   const settings = { ...state.settings, ...sorters, ...unlimited, engine, incremental: false };
   const program = newProgram(settings, state.encoding.kinds, () => state.encoding.kindNames());
-  const encoding = new Encoding(program);
+  const encoding = new Encoding(program, state.sharedValues);
+  const ledger = new EngineLedger(program, encoding.codec, state.clients);
   // The same numbers as in the allocator's encoding, for the vectors of the load.
   for (const name of state.encoding.kindNames()) encoding.kind(name);
   const minimums = { sets: [settings.minAllocatable], numbers: new Map<string, number>() };
-  const copy: AllocatorState = { ...state, settings, program, encoding, minimums, constraints: noConstraints() };
+  const constraints = noConstraints();
+  const copy: AllocatorState = { ...state, settings, program, encoding, ledger, minimums, constraints };
   sendSettings(copy);
   program.setTotals(encoding.vector(state.totals.amounts()));
   sendClients(copy, waiting);
   const free = waiting.agents.map(freeOf);
   waiting.agents.forEach((agent, at) => {
     program.setAgent(at, ordinalOf(agent, at), isOfferable(state, agent), barsOf(state, agent));
-    const { plain, programLots } = encoding.encode(free[at]!);
-    program.setAvailable(at, plain, programLots);
+    ledger.setTotals([at], free[at]!);
   });
   sendExclusions(program, waiting);
   sendRefusals(copy, waiting);
@@ -179,15 +191,12 @@ export function queuedOf(
 
 /** Sends quotas with their consumption, and the free resources of the agents that are not evaluated. */
 function sendLoad(copy: AllocatorState, free: readonly Resources[], load: QuotaLoad, changed?: ChangedQuota): void {
-  const { program, encoding } = copy;
+  const { program, encoding, ledger } = copy;
   const headroom = load.headroom.slice();
   for (const resources of free) addGoverned(encoding, resources, -1, headroom);
   program.setAgent(free.length, 0, false, 0);
-  program.setAvailable(
-    free.length,
-    headroom.map((amount) => Math.max(0, amount)),
-    [],
-  );
+  const others = encoding.kindNames().map((name, kind) => scalarLot(describeBare(name), Math.max(0, headroom[kind]!)));
+  ledger.setTotals([free.length], Resources.of(others));
   sendQuotas(copy, load.consumed);
   for (const { name, parent, quota } of copy.roleTree.roles()) {
     const other = changed?.(quota, name) ?? quota;
@@ -227,16 +236,12 @@ function sendExclusions(program: EngineProgram, { clients, agents }: Waiting): v
   });
 }
 
-function sendRefusals({ filters, encoding, program }: AllocatorState, { clients, agents, atMs }: Waiting): void {
+function sendRefusals({ filters, ledger }: AllocatorState, { clients, agents, atMs }: Waiting): void {
   const places = new Map(agents.map((agent, at) => [agent.index, at]));
-  let refusal = 0;
   clients.forEach((client, at) => {
     for (const { agent, resources, deadlineMs } of filters.ofClient(client)) {
       const place = places.get(agent.index);
-      if (place === undefined || deadlineMs < atMs) continue;
-      const { plain, programLots } = encoding.encode(resources);
-      program.addRefusal(refusal, place, plain, programLots);
-      program.setRefused(refusal++, at, true);
+      if (place !== undefined && deadlineMs >= atMs) ledger.addFilter(at, place, resources);
     }
   });
 }

@@ -8,7 +8,7 @@ import { quotaLoadOf } from './framework-fork.js';
 import type { Client } from '../model.js';
 import { isDefaultQuota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
-import { verdictsOf, type WaitVerdict, withPauses } from './why.js';
+import { verdictsOf, type WaitVerdict } from './why.js';
 
 const MAX_AGENTS = 100;
 const MAX_GROUPS = 50;
@@ -36,9 +36,9 @@ export function* sampleWaiting<C extends WaitingClient>(
   const stride = Math.ceil(state.agents.size / MAX_AGENTS);
   const sample = [...state.agents.values()].filter((_, at) => at % stride === 0);
   const groups = groupsOf(state, clients);
-  let load = yield* withPauses(quotaLoadOf(state), null);
+  let load = quotaLoadOf(state);
   for (const group of groups) {
-    if (load !== null && load.encoding !== state.encoding) load = yield* withPauses(quotaLoadOf(state), null);
+    if (load !== null && load.encoding !== state.encoding) load = quotaLoadOf(state);
     const client = clientOf(state, group[0]!);
     if (client === undefined) continue;
     const agents = sample.filter((agent) => state.agents.get(agent.id) === agent);

@@ -19,8 +19,11 @@ import { attributeValue } from '../filters/constraint-rows.js';
 import type { FilterRecord } from '../filters/offer-filters.js';
 import { heldForPlans } from '../scheduler/views/view.js';
 import type { Quota } from '../roles/role-tree.js';
-import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from '../program/send.js';
+import { barsOf, isOfferable, lacksOf } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
+
+/** Number of agents after which an explanation lets its caller pause. */
+const AGENTS_PER_STEP = 250;
 
 /**
  * From the closest to an offer to the farthest.
@@ -83,21 +86,14 @@ export function* explainWaiting(
   requestId?: string,
 ): Generator<readonly WaitVerdict[]> {
   const all = [...state.agents.values()];
-  let load = yield* withPauses(quotaLoadOf(state), []);
+  let load = quotaLoadOf(state);
   for (let from = 0; from < all.length; from += AGENTS_PER_STEP) {
-    if (load !== null && load.encoding !== state.encoding) load = yield* withPauses(quotaLoadOf(state), []);
+    if (load !== null && load.encoding !== state.encoding) load = quotaLoadOf(state);
     const clients = roles.flatMap((role) => framework.clients.get(role) ?? []);
     if (clients.length === 0 || state.frameworks.get(framework.id) !== framework) return;
     const agents = all.slice(from, from + AGENTS_PER_STEP).filter((agent) => state.agents.get(agent.id) === agent);
     yield verdictsOf(state, { clients, agents, atMs, load, requestId });
   }
-}
-
-/** Yields `pause` instead of the steps. */
-export function* withPauses<T, P>(steps: Generator<undefined, T>, pause: P): Generator<P, T> {
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) yield pause;
-  return step.value;
 }
 
 export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict[] {

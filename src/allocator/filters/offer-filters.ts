@@ -1,29 +1,18 @@
 /**
  * Offer filters: resources that clients declined, by agent, with their expiry.
  *
- * Engines know refusals (resources on an agent and the clients that declined exactly them); this module manages
- * lifetimes. A refusal exists while a filter refers to it. The filters of one call share the record of their deadline.
+ * The engine's ledger has the refusals: resources on an agent, and the clients that declined exactly them. This module
+ * manages the lifetimes of their filters, by number. The filters of one call share the record of their deadline.
  */
 import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns, AgentRef } from '../agents/agent-columns.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Client } from '../model.js';
-import type { Encoding } from '../program/encoding.js';
+import { grown } from '../engine/grown.js';
 import { Chain, type ChainName, EndedFilters, FilterPool } from './filter-pool.js';
-import type { EngineProgram } from '../program/program.js';
-import { RefusalColumns } from './refusal-columns.js';
-import { Ids } from '../roles/sorter-tree.js';
-
-/** Declined offers in columns, by the numbers of agent, client and refusal. */
-export class Declines {
-  count = 0;
-  /** The end of their filters; 0: they have none. */
-  deadlineMs = 0;
-  agents = new Int32Array(0);
-  clients = new Int32Array(0);
-  refusals = new Int32Array(0);
-}
+import type { EngineLedger } from '../program/ledger.js';
+import type { ClientColumns } from '../roles/client-columns.js';
 
 /** One filter, for a snapshot. */
 export interface FilterRecord {
@@ -41,13 +30,13 @@ export class OfferFilters {
   private readonly pool = new FilterPool();
   private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
-  private readonly refusals = new RefusalColumns();
-  private readonly refusalIds = new Ids();
+  /** By refusal: the first row in its chain of filters, and the number of those that have not ended. */
+  private readonly refusals = { firstFilter: new Int32Array(0), filters: new Int32Array(0) };
 
   constructor(
-    private program: EngineProgram,
-    private encoding: Encoding,
+    private ledger: EngineLedger,
     private readonly agents: AgentColumns,
+    private readonly clients: ClientColumns,
   ) {}
 
   /** When the next filter expires; Infinity if there is none. */
@@ -56,18 +45,16 @@ export class OfferFilters {
   }
 
   add(client: Client, agent: AgentRef, resources: Resources, deadlineMs: number, generation: number): void {
-    const refusal = this.refusalOf(agent.index, resources);
+    const refusal = this.ledger.addFilter(client.index, agent.index, resources);
     this.makeRoom(1);
     this.link(refusal, client.index, this.deadlines.bucketFor(deadlineMs, generation));
-    this.program.setRefused(refusal, client.index, true);
   }
 
   /** The numbers of the clients with a filter that covers these resources of an agent. */
   clientsRefusing({ index }: AgentRef, resources: Resources, kind: 'declined' | 'any' = 'any'): Set<number> {
     const { pool, refusals } = this;
     const clients = new Set<number>();
-    for (const refusal of refusals.listOf(index)) {
-      if (!refusals.resources(refusal).contains(resources)) continue;
+    for (const refusal of this.ledger.refusalsOn(index, resources)) {
       for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
         if (kind === 'any' || !this.isHeld(row)) clients.add(pool.clientOf(row));
       }
@@ -75,48 +62,37 @@ export class OfferFilters {
     return clients;
   }
 
-  /**
-   * As `add` for offers of all that their agents have available. Writes the column of refusals; the caller sends the
-   * clients to the engine. REQUIRES: there is an offer.
-   */
-  recordAll(declines: Declines, generation: number): void {
-    this.findRefusals(declines);
-    this.makeRoom(declines.count);
-    this.linkAll(declines, this.deadlines.bucketFor(declines.deadlineMs, generation));
-  }
+  /** Records the filters that the engine has added for `count` clients. Their refusals (-1: none) begin at `from`. */
+  record(
+    refusals: Float64Array,
+    from: number,
+    clients: Int32Array,
+    count: number,
+    deadlineMs: number,
+    generation: number,
+  ): void {
+    this.makeRoom(count);
 
-  private findRefusals({ count, agents, refusals }: Declines): void {
-    const { available } = this.agents;
-    for (let at = 0; at < count; at++) refusals[at] = this.refusalOf(agents[at]!, available[agents[at]!]!);
-  }
-
-  private linkAll({ count, clients, refusals }: Declines, bucket: Bucket): void {
-    for (let at = 0; at < count; at++) this.link(refusals[at]!, clients[at]!, bucket);
-  }
-
-  /** The refusal of these resources; a new one must get a filter. */
-  private refusalOf(agent: number, resources: Resources): number {
-    const known = this.refusals.find(agent, resources);
-    if (known >= 0) return known;
-    const refusal = this.refusalIds.take();
-    this.refusals.add(refusal, agent, resources);
-    this.send(refusal);
-    return refusal;
+    let bucket: Bucket | undefined;
+    for (let at = 0; at < count; at++) {
+      const refusal = refusals[from + at]! | 0;
+      if (refusal >= 0) this.link(refusal, clients[at]!, (bucket ??= this.deadlines.bucketFor(deadlineMs, generation)));
+    }
   }
 
   /** REQUIRES: the pool has room. */
   private link(refusal: number, client: number, bucket: Bucket): void {
-    const {
-      pool,
-      refusals,
-      agents: { clients },
-    } = this;
-    const ofClient = clients.firstFilter[client]!;
-    const row = pool.add(refusal, client, bucket.id, ofClient, refusals.firstFilter[refusal]!, bucket.first);
+    const { clients, pool, refusals } = this;
+    if (refusal >= refusals.filters.length) {
+      refusals.filters = grown(Int32Array, refusals.filters, 2 * refusal + 64);
+      refusals.firstFilter = grown(Int32Array, refusals.firstFilter, 2 * refusal + 64);
+    }
+
+    const ofRefusal = refusals.filters[refusal]!++ === 0 ? -1 : refusals.firstFilter[refusal]!;
+    const row = pool.add(refusal, client, bucket.id, clients.firstFilter[client]!, ofRefusal, bucket.first);
     clients.firstFilter[client] = row;
     clients.filters[client]!++;
     refusals.firstFilter[refusal] = row;
-    refusals.filters[refusal]!++;
     bucket.first = row;
     bucket.live++;
   }
@@ -125,17 +101,13 @@ export class OfferFilters {
   private makeRoom(rows: number): void {
     const { pool } = this;
     pool.trim();
-    if (pool.needsRestart(rows)) this.dropEnded();
+    if (pool.needsRestart(rows)) this.relink((refusal) => refusal);
     pool.reserve(rows);
   }
 
-  private dropEnded(): void {
-    const {
-      pool,
-      refusals,
-      deadlines,
-      agents: { clients },
-    } = this;
+  /** Empties the pool, and adds its live filters again, each to the refusal that `renumber` gives it. */
+  private relink(renumber: (refusal: number, client: number) => number): void {
+    const { clients, deadlines, pool, refusals } = this;
     for (const { firstFilter, filters } of [clients, refusals]) {
       firstFilter.fill(-1);
       filters.fill(0);
@@ -143,13 +115,11 @@ export class OfferFilters {
     deadlines.unlink();
     const old = pool.restart();
     for (let row = old.oldestRow; row < old.nextRow; row++) {
-      if (old.isLive(row)) this.link(old.refusalOf(row), old.clientOf(row), deadlines.bucket(old.bucketOf(row)));
-    }
-  }
+      if (!old.isLive(row)) continue;
 
-  private send(refusal: number): void {
-    const { plain, programLots } = this.encoding.encode(this.refusals.resources(refusal));
-    this.program.addRefusal(refusal, this.refusals.agent(refusal), plain, programLots);
+      const client = old.clientOf(row);
+      this.link(renumber(old.refusalOf(row), client), client, deadlines.bucket(old.bucketOf(row)));
+    }
   }
 
   /** Ends one filter before its deadline. */
@@ -159,20 +129,14 @@ export class OfferFilters {
     const client = pool.clientOf(row);
     pool.end(row);
     if (--deadlines.bucket(pool.bucketOf(row)).live === 0) deadlines.noteEmptied();
-    this.program.setRefused(refusal, client, false);
     this.release(refusal, client);
   }
 
-  /** REQUIRES: the engine was told that the filter has ended. */
+  /** Completes the end of a filter that has left the pool. */
   private release(refusal: number, client: number): void {
-    this.agents.clients.filters[client]!--;
-    if (--this.refusals.filters[refusal]! === 0) this.dropRefusal(refusal);
-  }
-
-  private dropRefusal(refusal: number): void {
-    this.refusals.remove(refusal);
-    this.program.removeRefusal(refusal);
-    this.refusalIds.giveBack(refusal);
+    this.ledger.program.endFilter(refusal, client);
+    this.clients.filters[client]!--;
+    this.refusals.filters[refusal]!--;
   }
 
   /** Removes the filters that expire before a timer of `generation` at `dueMs`. */
@@ -189,7 +153,6 @@ export class OfferFilters {
   }
 
   private releaseAll({ count, refusals, clients }: EndedFilters): void {
-    this.program.clearRefused(refusals, clients, count);
     for (let at = 0; at < count; at++) this.release(refusals[at]!, clients[at]!);
   }
 
@@ -200,7 +163,7 @@ export class OfferFilters {
   }
 
   dropClient({ index }: Client): void {
-    const { firstFilter } = this.agents.clients;
+    const { firstFilter } = this.clients;
     const first = firstFilter[index]!;
     firstFilter[index] = -1;
     this.endAll(Chain.CLIENT, first);
@@ -209,7 +172,7 @@ export class OfferFilters {
   /** Ends a client's filters for declined offers, or those for its optimistic offers. */
   dropKind({ index }: Client, kind: 'declined' | 'held'): void {
     const { pool } = this;
-    const { firstFilter, filters } = this.agents.clients;
+    const { firstFilter, filters } = this.clients;
     for (let row = firstFilter[index]!; row >= pool.firstRow; row = pool.next(row, Chain.CLIENT)) {
       if (pool.isLive(row) && this.isHeld(row) === (kind === 'held')) this.end(row);
     }
@@ -223,18 +186,18 @@ export class OfferFilters {
   }
 
   private isHeld(row: number): boolean {
-    return this.deadlines.bucket(this.pool.bucketOf(row)).generation === HELD;
+    return this.bucketOf(row).generation === HELD;
   }
 
   dropAgent({ index }: AgentRef): void {
     const { refusals } = this;
-    for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!);
+    for (const refusal of this.ledger.refusalsOn(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!);
   }
 
   /** Ends the filters of a generation on an agent: those of one client, or of all. */
   dropGeneration({ index }: AgentRef, generation: number, client?: Client): void {
     const { pool, refusals, deadlines } = this;
-    for (const refusal of refusals.listOf(index)) {
+    for (const refusal of this.ledger.refusalsOn(index)) {
       for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
         const isOwn = client === undefined || pool.clientOf(row) === client.index;
         if (isOwn && deadlines.bucket(pool.bucketOf(row)).generation === generation) this.end(row);
@@ -242,51 +205,58 @@ export class OfferFilters {
     }
   }
 
+  /** The resources of all refusals. */
+  *values(): Generator<Resources> {
+    for (const refusal of this.liveRefusals()) yield this.ledger.refusal(refusal).resources;
+  }
+
   *records(): Generator<FilterRecord> {
-    const { pool, refusals } = this;
-    for (let refusal = 0; refusal < refusals.capacity; refusal++) {
-      if (!refusals.exists(refusal)) continue;
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
-        if (!this.isHeld(row)) yield this.recordOf(row);
+    for (const refusal of this.liveRefusals()) {
+      const content = this.ledger.refusal(refusal);
+      for (const row of this.pool.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
+        if (!this.isHeld(row)) yield this.recordOf(row, content);
       }
     }
   }
 
   /** The live filters of one client. */
-  *ofClient({ index }: Client): Generator<FilterRecord> {
-    for (const row of this.pool.chain(Chain.CLIENT, this.agents.clients.firstFilter[index]!)) {
-      if (!this.isHeld(row)) yield this.recordOf(row);
-    }
+  *ofClient(client: Client): Generator<FilterRecord> {
+    for (const row of this.rowsOf(client)) yield this.recordOf(row, this.ledger.refusal(this.pool.refusalOf(row)));
   }
 
-  private recordOf(row: number): FilterRecord {
-    const { pool, refusals } = this;
-    const refusal = pool.refusalOf(row);
-    const { deadlineMs, generation } = this.deadlines.bucket(pool.bucketOf(row));
-    const agent = this.agents.at(refusals.agent(refusal));
-    return { client: pool.clientOf(row), agent, resources: refusals.resources(refusal), deadlineMs, generation };
+  /** When the first filter of a client expires; Infinity if it has none. */
+  firstDeadlineMs(client: Client): number {
+    let firstMs = Infinity;
+    for (const row of this.rowsOf(client)) firstMs = Math.min(firstMs, this.bucketOf(row).deadlineMs);
+    return firstMs;
   }
 
-  /** Sends every refusal to another engine. */
-  moveTo(program: EngineProgram, encoding: Encoding): void {
-    this.program = program;
-    this.encoding = encoding;
-    let isFirst = true;
-    for (let refusal = 0; refusal < this.refusals.capacity; refusal++) {
-      if (!this.refusals.exists(refusal)) continue;
-      if (isFirst) this.makeRefusalsKnown(this.refusals.agent(refusal));
-      isFirst = false;
-      this.send(refusal);
-      for (const row of this.pool.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
-        program.setRefused(refusal, this.pool.clientOf(row), true);
-      }
-    }
-  }
-
-  private makeRefusalsKnown(agent: number): void {
-    this.refusalIds.makeKnown((id) => {
-      this.program.addRefusal(id, agent, [], []);
-      this.program.removeRefusal(id);
+  /** Adds every filter to the ledger of another engine. REQUIRES: the former engine is still open. */
+  moveTo(ledger: EngineLedger): void {
+    const contents = new Map([...this.liveRefusals()].map((refusal) => [refusal, this.ledger.refusal(refusal)]));
+    this.ledger = ledger;
+    this.relink((refusal, client) => {
+      const { agent, resources } = contents.get(refusal)!;
+      return ledger.addFilter(client, agent, resources);
     });
+  }
+
+  private *liveRefusals(): Generator<number> {
+    const { filters } = this.refusals;
+    for (let refusal = 0; refusal < filters.length; refusal++) if (filters[refusal]! > 0) yield refusal;
+  }
+
+  /** The rows of a client's filters for declined offers. */
+  private *rowsOf({ index }: Client): Generator<number> {
+    for (const row of this.pool.chain(Chain.CLIENT, this.clients.firstFilter[index]!)) if (!this.isHeld(row)) yield row;
+  }
+
+  private bucketOf(row: number): Bucket {
+    return this.deadlines.bucket(this.pool.bucketOf(row));
+  }
+
+  private recordOf(row: number, { agent, resources }: { agent: number; resources: Resources }): FilterRecord {
+    const { deadlineMs, generation } = this.bucketOf(row);
+    return { client: this.pool.clientOf(row), agent: this.agents.at(agent), resources, deadlineMs, generation };
   }
 }

@@ -65,13 +65,15 @@ export interface NativeAddon extends Partial<FileCalls> {
  * a TypeError after `close`. An engine that runs out of memory throws a RangeError and is closed.
  */
 export interface NativeFunctions {
-  readonly apply: (ops: Float64Array, length: number) => void;
+  /** Runs a program, and returns the length of its output. The output replaces the program in `ops` if it fits. */
+  readonly apply: (ops: Float64Array, length: number) => number;
   /** Runs a cycle and copies its grants into the buffers; returns their number, or -1 - number if they do not fit. */
   readonly cycle: (run: number, allAgents: boolean, grants: Int32Array, amounts: Float64Array) => number;
-  /** Copies the grants of the last cycle again; returns the same as `cycle`. */
-  readonly fetch: (grants: Int32Array, amounts: Float64Array) => number;
-  /** The number of amounts in the grants of the last cycle. */
-  readonly amountCount: () => number;
+  /** Copies the grants of the last cycle again, and returns their number. */
+  readonly fetchGrants: (grants: Int32Array) => number;
+  /** Copies the output of the last cycle or program again, and returns its length. */
+  readonly fetchOutput: (out: Float64Array) => number;
+  readonly outputLength: () => number;
   readonly sort: (root: number, out: Int32Array) => number;
   readonly shuffle: (root: number, salt: number, out: Int32Array) => number;
   readonly readNode: (node: number, out: Float64Array) => number;

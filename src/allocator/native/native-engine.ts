@@ -14,9 +14,11 @@ import type { NativeAddon, NativeFunctions } from './load-addon.js';
 export class NativeEngine implements AllocationEngine {
   readonly name = 'native';
   readonly kinds: number;
-  readonly ops = new Float64Array(OPS_CAPACITY);
+  ops = new Float64Array(OPS_CAPACITY);
   grants = new Int32Array(256 * GRANT_STRIDE);
-  amounts = new Float64Array(1024);
+  /** `ops` if the output of a program was short enough for it, otherwise `output`. */
+  amounts = this.ops;
+  private output = new Float64Array(1024);
   private readonly native: NativeFunctions;
 
   /** Throws a RangeError for invalid options. */
@@ -27,24 +29,37 @@ export class NativeEngine implements AllocationEngine {
     this.kinds = kinds;
   }
 
+  enlarge(length: number): void {
+    this.ops = new Float64Array(length);
+  }
+
   apply(length: number): void {
-    this.native.apply(this.ops, length);
+    const outputLength = this.native.apply(this.ops, length);
+    this.amounts = this.ops;
+    if (outputLength > this.ops.length) this.fetchOutput();
   }
 
   cycle(run: number, allAgents: boolean): number {
-    const count = this.native.cycle(run, allAgents, this.grants, this.amounts);
+    const count = this.native.cycle(run, allAgents, this.grants, this.output);
+    this.amounts = this.output;
     return count >= 0 ? count : this.fetchMore(-1 - count);
   }
 
   /** Enlarges the buffers for `count` grants and copies them. */
   private fetchMore(count: number): number {
-    const { native } = this;
     if (count * GRANT_STRIDE > this.grants.length) {
       this.grants = new Int32Array(Math.max(count * GRANT_STRIDE, this.grants.length * 2));
     }
-    const amounts = native.amountCount();
-    if (amounts > this.amounts.length) this.amounts = new Float64Array(Math.max(amounts, this.amounts.length * 2));
-    return native.fetch(this.grants, this.amounts);
+    this.fetchOutput();
+    return this.native.fetchGrants(this.grants);
+  }
+
+  private fetchOutput(): void {
+    const length = this.native.outputLength();
+    if (length > this.output.length) this.output = new Float64Array(Math.max(length, this.output.length * 2));
+
+    this.native.fetchOutput(this.output);
+    this.amounts = this.output;
   }
 
   sort(root: number, out: Int32Array): number {

@@ -1,4 +1,4 @@
-/** Allocated resources: operations on an allocation, operations by operators on free resources, and recovery. */
+/** Allocated resources: operations on an allocation, operations by operators on free resources, and filters' times. */
 import { invalid } from '../../base/errors.js';
 import { REFUSE_SECONDS } from '../../base/mesos-defaults.js';
 import { applyConversions, applyOperation, type Conversion, type Operation } from '../../resources/operations.js';
@@ -8,12 +8,11 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { replaceTotal } from '../agents/agents.js';
 import { agentOf, checkResources, frameworkOf, isList } from '../checks/checks.js';
-import { untrackClient } from '../roles/clients.js';
-import { wantAgain } from '../demand/demand-changes.js';
-import { addHeld, countHeld, holds, notHeld, recountAvailable, release, removeHeld, setAvailable } from './holdings.js';
-import type { Filters, PlannedOffer } from '../model.js';
-import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
+import { hold, holds, notHeld } from './holdings.js';
+import type { Filters } from '../model.js';
+import { trimEnds } from '../scheduler/cluster/ends.js';
 import { ensureKindsOf } from '../program/rebuild.js';
+import { untrackClient } from '../roles/clients.js';
 import { sendAgent } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 
@@ -30,43 +29,6 @@ export function refuseMs(filters: Filters): number {
 export function filterDeadlineMs(state: AllocatorState, filters: Filters | null): number {
   const lastsMs = filters === null ? 0 : refuseMs(filters);
   return lastsMs === 0 ? 0 : state.clockMs + Math.max(state.settings.allocationIntervalMs, lastsMs);
-}
-
-/**
- * Recovers resources of a framework: declined, unused or finished. Does nothing if framework or agent are gone. With
- * filters, the framework's role is not offered the same resources of this agent for a while. Tasks that were offered to
- * it and come back unused are wanted again.
- */
-export function recoverResources(
-  state: AllocatorState,
-  frameworkId: string,
-  agentId: string,
-  role: string,
-  resources: Resources,
-  filters: Filters | null,
-  isUnused: boolean,
-  planned?: PlannedOffer,
-): void {
-  checkResources('resources', resources);
-  const framework = state.frameworks.get(frameworkId);
-  const agent = state.agents.get(agentId);
-  if (framework === undefined || resources.isEmpty) return;
-  const client = framework.clients.get(role);
-  if (agent === undefined) {
-    if (isUnused && client !== undefined) wantAgain(state, client, agentId, resources, planned);
-    return;
-  }
-  if (client === undefined || !holds(agent, client, resources)) {
-    throw notHeld(frameworkId, agentId, role, resources);
-  }
-  const subscribed = framework.roles.has(role);
-  if (isUnused) wantAgain(state, client, agentId, resources, planned);
-  if (planned !== undefined) removeEnd(state.scheduler, agent, client, resources, planned.endMs);
-  release(state, client, agent, resources);
-  const deadlineMs = subscribed ? filterDeadlineMs(state, filters) : 0;
-  if (deadlineMs === 0) return;
-  state.filters.add(client, agent, resources, deadlineMs, state.generation);
-  state.scheduler.touchClient(client);
 }
 
 /** The conversions that change the agent's total; it already includes added copies of shared lots. */
@@ -92,7 +54,7 @@ export function updateAllocation(
   if (offered.isEmpty) throw invalid('offered', offered.toString(), 'it is empty', 'pass the offered resources');
   const client = framework.clients.get(role);
   if (client === undefined || !holds(agent, client, offered)) {
-    throw notHeld(frameworkId, agentId, role, offered);
+    throw notHeld({ frameworkId, agentId, role, resources: offered });
   }
   const updated = applyConversions(offered, conversions);
   const onTotal = conversionsOfTotal(conversions);
@@ -100,14 +62,10 @@ export function updateAllocation(
   checkGrowth(state, onTotal);
   ensureKindsOf(state, 'conversions', updated);
   // Removes before it adds: items of ranges and sets that are in both would be lost otherwise.
-  removeHeld(agent, client, offered);
-  if (!updated.isEmpty) addHeld(agent, client, updated);
-  countHeld(state, client, agent, updated, 1, 0);
-  countHeld(state, client, agent, offered, -1, 0);
+  state.ledger.release(client.index, agent.index, offered);
+  hold(state, client, agent, updated, 0);
   trimEnds(state.scheduler, agent, client);
-  state.scheduler.touchAgent(agent.index);
   moveTotal(state, agent, total, onTotal);
-  refreshShared(state, agent, conversions);
   if (!framework.roles.has(role)) untrackClient(state, client);
 }
 
@@ -135,24 +93,13 @@ function moveTotal(
     state.totals.change(consumed.scalarQuantities(), converted.scalarQuantities());
   }
   agent.change({ total });
+  state.ledger.setTotals([agent.index], total);
   if (concerns(conversions, (lot) => lot.descriptor.name === 'gpus')) sendAgent(state, agent);
 }
 
 /** Whether conversions consume or create a lot of some kind: an agent may have hundreds of others. */
 function concerns(conversions: readonly Conversion[], isOfKind: (lot: Lot) => boolean): boolean {
   return conversions.some(({ consumed, converted }) => consumed.lots.some(isOfKind) || converted.lots.some(isOfKind));
-}
-
-/** Available resources keep their non-shared part; every shared lot of the total is available. */
-function refreshShared(state: AllocatorState, agent: AgentRecord, conversions: readonly Conversion[]): void {
-  if (agent.overcommitted) {
-    recountAvailable(state, agent);
-    return;
-  }
-  if (!concerns(conversions, (lot) => lot.descriptor.shared)) return;
-  const shared = agent.total.sharedOnly();
-  const before = agent.available.sharedOnly();
-  if (!shared.equals(before)) setAvailable(state, agent, agent.available.nonShared().plus(shared));
 }
 
 /** Operations by operators on free resources. Throws MeteError (NOT_AVAILABLE) if they are not free. */
@@ -166,5 +113,5 @@ export function updateAvailable(state: AllocatorState, agentId: string, operatio
     total = applyOperation(total, operation);
   }
   ensureKindsOf(state, 'operations', total);
-  replaceTotal(state, agent, total);
+  replaceTotal(state, agent.index, total);
 }

@@ -2,11 +2,18 @@
 import { invalid } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns } from '../agents/agent-columns.js';
+import { checkResources } from '../checks/basic-checks.js';
+import { checkPort, withPort } from '../checks/task-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
+import { OfferedValue } from './offered-values.js';
+
+export function isRow(row: unknown, count: number): row is number {
+  return typeof row === 'number' && row >>> 0 === row && row < count;
+}
 
 /** Throws MeteError (INVALID_ARGUMENT) unless `row` is one of `count` rows. */
 export function checkRow(field: string, row: unknown, count: number): number {
-  if (typeof row === 'number' && row >>> 0 === row && row < count) return row;
+  if (isRow(row, count)) return row;
   throw invalid(field, row, `it is not a row of these ${count} offers`, 'give an integer from 0 to below `count`');
 }
 
@@ -17,9 +24,7 @@ export class OfferColumns implements OfferRows {
   agents = new Array<number>(0);
   clients = new Array<Client | null>(0);
   agentIds = new Array<string>(0);
-  values = new Array<Resources>(0);
-  /** The number of the run if all rows are its grants of whole agents. */
-  wholeRun: number | null = null;
+  values = new Array<OfferedValue>(0);
   /** The offers with more than the columns have, by row. */
   private detailed: Map<number, AllocatorOffer> | undefined;
   /** Of `source`, when the rows were made. */
@@ -29,14 +34,10 @@ export class OfferColumns implements OfferRows {
     this.removals = source?.removals ?? 0;
   }
 
-  /** Whether no agent was removed since the run, so that each number still has its agent. */
-  hasAllAgents(agents: AgentColumns): boolean {
-    return agents === this.source && agents.removals === this.removals;
-  }
-
   /** Whether the row's number of an agent still is that agent's. */
   hasAgentOf(row: number, agents: AgentColumns): boolean {
-    return agents === this.source && agents.ids[this.agents[row]!] === this.agentIds[row];
+    if (agents !== this.source) return false;
+    return agents.removals === this.removals || agents.ids[this.agents[row]!] === this.agentIds[row];
   }
 
   /** Rows for offers that exist as objects. */
@@ -54,22 +55,30 @@ export class OfferColumns implements OfferRows {
     this.agents = new Array<number>(more);
     this.clients = new Array<Client | null>(more);
     this.agentIds = new Array<string>(more);
-    this.values = new Array<Resources>(more);
+    this.values = new Array<OfferedValue>(more);
   }
 
-  /** Returns the new row. */
-  add(agent: number, agentId: string, client: Client | null, resources: Resources): number {
+  /** Returns the new row. REQUIRES: `nameAgents` follows. */
+  add(agent: number, client: Client | null, value: OfferedValue): number {
     const row = this.count++;
-    this.wholeRun = null;
     this.agents[row] = agent;
-    this.agentIds[row] = agentId;
     this.clients[row] = client;
-    this.values[row] = resources;
+    this.values[row] = value;
     return row;
   }
 
+  /** Copies the agents' ids to the rows from `firstRow` on. Only a loop this short waits for many reads at once. */
+  nameAgents(firstRow: number, ids: readonly string[]): void {
+    const { agents, agentIds, count } = this;
+    for (let row = firstRow; row < count; row++) agentIds[row] = ids[agents[row]!]!;
+  }
+
   addAll(offers: readonly AllocatorOffer[]): void {
-    for (const offer of offers) this.describe(this.add(-1, offer.agentId, null, offer.resources), offer);
+    for (const offer of offers) {
+      const row = this.add(-1, null, OfferedValue.of(offer.resources));
+      this.agentIds[row] = offer.agentId;
+      this.describe(row, offer);
+    }
   }
 
   /** Gives a row the fields that have no column. */
@@ -90,7 +99,13 @@ export class OfferColumns implements OfferRows {
   }
 
   resources(row: number): Resources {
-    return this.values[checkRow('row', row, this.count)]!;
+    return this.values[checkRow('row', row, this.count)]!.resources;
+  }
+
+  contains(row: number, resources: Resources, port = -1): boolean {
+    checkResources('resources', resources);
+    checkPort('port', port);
+    return this.values[checkRow('row', row, this.count)]!.contains(withPort(resources, port));
   }
 
   gang(row: number): number | undefined {
@@ -113,7 +128,8 @@ export class OfferColumns implements OfferRows {
   private plainOffer(row: number): AllocatorOffer {
     const { framework, role } = this.clients[row]!;
     const agentId = this.agentIds[row]!;
-    return { frameworkId: framework.id, role: role.name, agentId, resources: this.values[row]!, unavailability: null };
+    const { resources } = this.values[row]!;
+    return { frameworkId: framework.id, role: role.name, agentId, resources, unavailability: null };
   }
 
   toAllocation(): Allocation {

@@ -146,11 +146,11 @@ export class SteeringCalls {
 
   /** Those of these agents that exist, and whose free resources are usable: by default, more than leftovers. */
   usableAmong(ids: Iterable<string>, isEnough: (free: Resources) => boolean = isUsable): AgentSet {
-    const { agents } = this.currentState();
+    const { agents, ledger } = this.currentState();
     this.named.clear();
     for (const id of ids) {
       const index = agents.indexOf(id);
-      if (index >= 0 && isEnough(agents.availableOf(index))) this.named.add(index);
+      if (index >= 0 && isEnough(ledger.freeOn(index))) this.named.add(index);
     }
     return this.named;
   }
@@ -196,9 +196,7 @@ export class SteeringCalls {
 
   /** When the first of a client's filters ends; Infinity without any. */
   firstFilterEndMs(client: Client): number {
-    let firstMs = Infinity;
-    for (const { deadlineMs } of this.currentState().filters.ofClient(client)) firstMs = Math.min(firstMs, deadlineMs);
-    return firstMs;
+    return this.currentState().filters.firstDeadlineMs(client);
   }
 
   /** Filters resources until this time, or until `unskip`. */

@@ -1,7 +1,7 @@
 /** What roles hold and consume, as amounts by name. */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { type QuotaLoad, quotaLoadOf } from '../explain/framework-fork.js';
+import { quotaLoadOf } from '../explain/framework-fork.js';
 import type { AllocatorState } from '../state.js';
 
 function named(names: readonly string[], vector: Float64Array): Quantities {
@@ -13,18 +13,10 @@ export function governed(resources: Resources): Quantities {
   return resources.unreserved().nonRevocable().scalarQuantities();
 }
 
-/** Visits all agents. Null: no role has a quota. */
-export function countQuotaLoad(state: AllocatorState): QuotaLoad | null {
-  const counting = quotaLoadOf(state);
-  let step = counting.next();
-  while (step.done !== true) step = counting.next();
-  return step.value;
-}
-
 /** The quota consumption of the top-level roles; empty without quotas. */
 export function consumedByRoles(state: AllocatorState): Map<string, Quantities> {
   const names = state.encoding.kindNames();
-  return new Map([...(countQuotaLoad(state)?.consumed ?? [])].map(([role, vector]) => [role, named(names, vector)]));
+  return new Map([...(quotaLoadOf(state)?.consumed ?? [])].map(([role, vector]) => [role, named(names, vector)]));
 }
 
 /** What the clients of each role hold, without the roles below it. */

@@ -8,7 +8,7 @@ import { amountsFor } from '../../resources/task-resources.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import { countTasks, requestAt, sendDemand } from '../demand/demand.js';
 import { refreshGang, stopGang } from '../demand/gangs.js';
-import { recountAvailable, trackUsed } from '../offers/holdings.js';
+import { trackUsed } from '../offers/holdings.js';
 import type { Client, Offer, PlannedOffer, Used } from '../model.js';
 import { addEnd } from '../scheduler/cluster/ends.js';
 import { afterMaintenance } from '../scheduler/cluster/filters.js';
@@ -255,7 +255,6 @@ export class PreemptionCalls {
     const { state } = this;
     const agent = state.agents.get(agentId)!;
     trackUsed(state, state.frameworks.get(frameworkId)!, agent, { frameworkId, role, resources });
-    recountAvailable(state, agent);
   }
 
   /** Grants what a trial has offered, as a run would. REQUIRES: the resources are available. */

@@ -8,14 +8,13 @@ import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { countTasks, requestAt } from '../demand/demand.js';
-import { GRANT_STRIDE } from '../engine/engine.js';
-import { addGoverned, forkFor, type QuotaLoad, requestEncoder } from '../explain/framework-fork.js';
+import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
+import { addGoverned, forkFor, type QuotaLoad, quotaLoadOf, requestEncoder } from '../explain/framework-fork.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import type { Client, Offer, RequestRecord } from '../model.js';
-import { partialGrant } from '../offers/grants.js';
+import { OfferedValue } from '../offers/offered-values.js';
 import { isOfferable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
-import { countQuotaLoad } from './loads.js';
 
 export interface OfRole {
   readonly role: string;
@@ -80,17 +79,17 @@ function offersOnFork(
   const freeOf = ({ id }: AgentRecord): Resources => trial.usable.get(id)!;
   // The order of the agents depends on the trial alone, so that the same trial has the same result later.
   const fork = forkFor(state, waiting, { engine: state.settings.engine, freeOf, ordinalOf: (_, at) => at + 1 });
-  const { program, encoding } = fork;
+  const { program, ledger } = fork;
   const granted = new Map<AgentRecord, Resources>();
   try {
     program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)]);
     program.flush();
     const count = program.engine.cycle(1, true);
-    const { grants, amounts } = program.engine;
+    const { grants } = program.engine;
+    const values = OfferedValue.ofCycle(ledger, count);
     for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
-      const agent = agents[grants[at + 1]!]!;
-      const { resources } = encoding.encode(freeOf(agent));
-      const part = partialGrant(fork, resources, amounts, grants[at + 3]!, grants[at + 2]!);
+      const agent = agents[grants[at + GrantField.AGENT]!]!;
+      const part = values[grants[at + GrantField.VALUE]!]!.resources;
       granted.set(agent, granted.get(agent)?.plus(part) ?? part);
     }
   } finally {
@@ -117,7 +116,7 @@ function agentsOf(state: AllocatorState, { near }: RequestRecord, { usable }: Tr
 
 /** Consumption and headroom once the resources are released. */
 function loadAfter(state: AllocatorState, { released, taken = [] }: Trial): QuotaLoad | null {
-  const load = countQuotaLoad(state);
+  const load = quotaLoadOf(state);
   if (load === null) return null;
 
   for (const { role, resources } of taken) consume(load, role, resources, 1);

@@ -4,21 +4,26 @@
  */
 import { MeteError } from '../../base/errors.js';
 import type { AgentSet } from '../engine/agent-set.js';
+import type { EngineDescriptor } from '../engine/descriptors.js';
 import type { AllocationEngine } from '../engine/engine.js';
 import { Op } from '../engine/opcodes.js';
 
 /** An amount for each kind. */
 export type Vector = Float64Array | readonly number[];
 
-/** A lot as an engine sees it; see `Op.SET_AVAILABLE`. */
-export interface ProgramLot {
+/** A packed value: its length, then its lots (value-codec.ts). */
+type Packed = Float64Array;
+
+/** A shared lot in a sorter without a ledger; see `Op.HOLD_SHARED_NODE`. */
+export interface SharedLot {
   readonly descriptor: number;
   readonly kind: number;
-  readonly flags: number;
-  readonly role: number;
   readonly amount: number;
-  readonly value: number;
 }
+
+/** The operations that take one or two numbers and have an output. */
+type Question = (typeof Op)[
+  'RELEASE_CLIENT' | 'READ_FREE' | 'READ_HOLDING' | 'READ_HOLDINGS' | 'COUNT_HOLDINGS' | 'READ_REFUSAL'];
 
 /** A request as an engine sees it; see `Op.SET_DEMAND`. */
 export interface ProgramRequest {
@@ -38,24 +43,21 @@ export class EngineProgram {
   /** Flushes the buffer if an operation of `length` doubles does not fit. */
   private begin(length: number): Float64Array {
     const { ops } = this.engine;
-    if (this.at + length > ops.length) {
-      this.flush();
-      if (length > ops.length) {
-        throw new MeteError('LIMIT_EXCEEDED', {
-          field: 'resources',
-          value: length,
-          reason: `too large for one operation of the allocation engine (at most ${ops.length} numbers)`,
-          hint: 'describe the agent with fewer resources and ranges',
-        });
-      }
-    }
-    return ops;
+    return this.at + length <= ops.length ? ops : this.beginAnew(length);
   }
 
-  /** As `begin` for the part of a list from row `start` on; sends the part before it. */
-  private beginPart(start: number, length: number): Float64Array {
-    if (start > 0) this.flush();
-    return this.begin(length);
+  private beginAnew(length: number): Float64Array {
+    const { engine } = this;
+    this.flush();
+    if (length > engine.ops.length) engine.enlarge?.(2 * length);
+    if (length <= engine.ops.length) return engine.ops;
+
+    throw new MeteError('LIMIT_EXCEEDED', {
+      field: 'resources',
+      value: length,
+      reason: `too large for one operation of the allocation engine (at most ${engine.ops.length} numbers)`,
+      hint: 'describe the agent with fewer resources and ranges',
+    });
   }
 
   /** Sends everything written so far to the engine. */
@@ -70,6 +72,27 @@ export class EngineProgram {
     const ops = this.begin(1 + operands.length);
     ops[this.at++] = code;
     for (const operand of operands) ops[this.at++] = operand;
+  }
+
+  /** Flushes the buffer, and returns the output of its last operation. It is valid until the next operation. */
+  private output(): Float64Array {
+    this.flush();
+    return this.engine.amounts;
+  }
+
+  /** Begins an operation that has a value after `before` numbers, and `after` numbers behind it. Writes the value. */
+  private beginWithValue(before: number, value: Packed, from: number, after = 0): Float64Array {
+    const length = 1 + (value[from]! | 0);
+    const ops = this.begin(before + length + after);
+    for (let i = 0, to = this.at + before; i < length; i++) ops[to + i] = value[from + i]!;
+    return ops;
+  }
+
+  /** Writes an operation whose last operand is a value. */
+  private writeWithValue(value: Packed, ...numbers: number[]): void {
+    const ops = this.beginWithValue(numbers.length, value, 0);
+    for (const number of numbers) ops[this.at++] = number;
+    this.at += 1 + (value[0]! | 0);
   }
 
   private writeVector(ops: Float64Array, vector: Vector): void {
@@ -149,7 +172,7 @@ export class EngineProgram {
     this.nodeAmounts(Op.ADJUST_NODE, node, grants, vector);
   }
 
-  /** Adds a client's holding some times; `governed` is the part under quota. */
+  /** Counts amounts some times for a client, without the ledger; `governed` is the part under quota. */
   hold(client: number, grants: number, times: number, vector: Vector, governed: Vector): void {
     const ops = this.begin(3 + 2 * this.engine.kinds);
     ops[this.at++] = Op.HOLD;
@@ -166,31 +189,8 @@ export class EngineProgram {
     this.at = at + 2 * kinds;
   }
 
-  /**
-   * For the first `count` rows of three columns: the client returns all that its last grant took from the agent, and
-   * declines the refusal (-1: none).
-   */
-  recoverAll(clients: Int32Array, agents: Int32Array, refusals: Int32Array, count: number): void {
-    for (let start = 0; start < count; start += AGENTS_AT_ONCE) {
-      const end = Math.min(count, start + AGENTS_AT_ONCE);
-      const ops = this.beginPart(start, 4 * (end - start));
-      let { at } = this;
-      for (let row = start; row < end; row++, at += 4) {
-        ops[at] = Op.RECOVER;
-        ops[at + 1] = clients[row]!;
-        ops[at + 2] = agents[row]!;
-        ops[at + 3] = refusals[row]!;
-      }
-      this.at = at;
-    }
-  }
-
-  holdShared(client: number, agent: number, lot: ProgramLot, copies: number): void {
-    this.write(Op.HOLD_SHARED, client, agent, lot.descriptor, lot.kind, lot.amount, copies);
-  }
-
-  /** As `holdShared` for one leaf of a sorter without agents; `agent` is an arbitrary number. */
-  holdSharedNode(node: number, agent: number, lot: ProgramLot, copies: number): void {
+  /** Adds copies of a shared lot to a leaf of a sorter without a ledger; `agent` is an arbitrary number. */
+  holdSharedNode(node: number, agent: number, lot: SharedLot, copies: number): void {
     this.write(Op.HOLD_SHARED_NODE, node, agent, lot.descriptor, lot.kind, lot.amount, copies);
   }
 
@@ -306,82 +306,105 @@ export class EngineProgram {
     });
   }
 
-  setAvailable(agent: number, plain: Vector, lots: readonly ProgramLot[]): void {
-    const ops = this.begin(3 + this.engine.kinds + 6 * lots.length);
-    ops[this.at++] = Op.SET_AVAILABLE;
-    ops[this.at++] = agent;
-    this.writeVector(ops, plain);
-    ops[this.at++] = lots.length;
-    for (const lot of lots) {
-      ops[this.at++] = lot.descriptor;
-      ops[this.at++] = lot.kind;
-      ops[this.at++] = lot.flags;
-      ops[this.at++] = lot.role;
-      ops[this.at++] = lot.amount;
-      ops[this.at++] = lot.value;
-    }
+  /** Descriptors are defined in the order of their numbers. */
+  defineDescriptor(number: number, { kind, flags, role, unit, key }: Omit<EngineDescriptor, 'identity'>): void {
+    const ops = this.begin(8 + key.length);
+    ops.set([Op.DEFINE_DESCRIPTOR, number, -1, kind, flags, role, unit, key.length], this.at);
+    ops.set(key, this.at + 8);
+    this.at += 8 + key.length;
   }
 
-  /** Gives agents what another one has available. */
-  copyAvailable(from: number, agents: readonly number[]): void {
+  /** Defines another descriptor of a known resource. */
+  defineVariant(number: number, original: number): void {
+    this.write(Op.DEFINE_DESCRIPTOR, number, original);
+  }
+
+  setAgentTotals(total: Packed, agents: readonly number[]): void {
     for (let start = 0; start < agents.length; start += AGENTS_AT_ONCE) {
+      if (start > 0) this.flush();
+
       const count = Math.min(AGENTS_AT_ONCE, agents.length - start);
-      const ops = this.beginPart(start, 3 + count);
-      ops[this.at++] = Op.COPY_AVAILABLE;
-      ops[this.at++] = from;
+      const ops = this.beginWithValue(1, total, 0, 1 + count);
+      ops[this.at] = Op.SET_AGENT_TOTALS;
+      this.at += 2 + (total[0]! | 0);
       ops[this.at++] = count;
       for (let i = 0; i < count; i++) ops[this.at++] = agents[start + i]!;
     }
   }
 
-  /** Defines the content of a number; numbers are defined in order. */
-  defineValue(value: number, content: readonly number[]): void {
-    const ops = this.begin(3 + content.length);
-    ops[this.at++] = Op.DEFINE_VALUE;
-    ops[this.at++] = value;
-    ops[this.at++] = content.length;
-    for (const number of content) ops[this.at++] = number;
+  addHolding(client: number, agent: number, grants: number, value: Packed): void {
+    this.writeWithValue(value, Op.ADD_HOLDING, client, agent, grants);
   }
 
-  addRefusal(refusal: number, agent: number, plain: Vector, lots: readonly ProgramLot[]): void {
-    const ops = this.begin(4 + this.engine.kinds + 3 * lots.length);
-    ops[this.at++] = Op.ADD_REFUSAL;
-    ops[this.at++] = refusal;
+  addUnclaimed(agent: number, value: Packed): void {
+    this.writeWithValue(value, Op.ADD_UNCLAIMED, agent);
+  }
+
+  dropUnclaimed(agent: number): void {
+    this.write(Op.DROP_UNCLAIMED, agent);
+  }
+
+  withhold(agent: number, value: Packed): void {
+    this.writeWithValue(value, Op.WITHHOLD, agent);
+  }
+
+  /** Stages the packed value that begins at position `from`. */
+  stageValue(numbers: Float64Array, from: number): void {
+    const ops = this.beginWithValue(1, numbers, from);
+    ops[this.at] = Op.STAGE_VALUE;
+    this.at += 2 + (numbers[from]! | 0);
+  }
+
+  stageReturn(client: number, agent: number, value: number, isDeclined: boolean): void {
+    const ops = this.begin(5);
+    ops[this.at++] = Op.STAGE_RETURN;
+    ops[this.at++] = client;
     ops[this.at++] = agent;
-    this.writeVector(ops, plain);
-    ops[this.at++] = lots.length;
-    for (const lot of lots) {
-      ops[this.at++] = lot.descriptor;
-      ops[this.at++] = lot.amount;
-      ops[this.at++] = lot.value;
-    }
+    ops[this.at++] = value;
+    ops[this.at++] = isDeclined ? 1 : 0;
   }
 
-  removeRefusal(refusal: number): void {
-    this.write(Op.REMOVE_REFUSAL, refusal);
+  stageUse(stagedReturn: number, value: number): void {
+    const ops = this.begin(3);
+    ops[this.at++] = Op.STAGE_USE;
+    ops[this.at++] = stagedReturn;
+    ops[this.at++] = value;
   }
 
-  setRefused(refusal: number, client: number, refused: boolean): void {
-    const ops = this.begin(4);
-    ops[this.at++] = Op.SET_REFUSED;
+  /** Returns the output. */
+  release(isCheck: boolean): Float64Array {
+    const ops = this.begin(2);
+    ops[this.at++] = Op.RELEASE;
+    ops[this.at++] = isCheck ? 1 : 0;
+    return this.output();
+  }
+
+  /** Returns the output. */
+  ask(code: Question, first: number, second?: number): Float64Array {
+    const ops = this.begin(3);
+    ops[this.at++] = code;
+    ops[this.at++] = first;
+    if (second !== undefined) ops[this.at++] = second;
+    return this.output();
+  }
+
+  /** Returns the output. */
+  addFilter(client: number, agent: number, value: Packed): Float64Array {
+    this.writeWithValue(value, Op.ADD_FILTER, client, agent);
+    return this.output();
+  }
+
+  /** Returns the output. */
+  findRefusals(agent: number, value: Packed): Float64Array {
+    this.writeWithValue(value, Op.FIND_REFUSALS, agent);
+    return this.output();
+  }
+
+  endFilter(refusal: number, client: number): void {
+    const ops = this.begin(3);
+    ops[this.at++] = Op.END_FILTER;
     ops[this.at++] = refusal;
     ops[this.at++] = client;
-    ops[this.at++] = refused ? 1 : 0;
-  }
-
-  /** As `setRefused` with false, for each row. */
-  clearRefused(refusals: Int32Array, clients: Int32Array, count: number): void {
-    if (this.at >= 4 * AGENTS_AT_ONCE) this.flush();
-
-    const ops = this.begin(4 * count);
-    let { at } = this;
-    for (let row = 0; row < count; row++, at += 4) {
-      ops[at] = Op.SET_REFUSED;
-      ops[at + 1] = refusals[row]!;
-      ops[at + 2] = clients[row]!;
-      ops[at + 3] = 0;
-    }
-    this.at = at;
   }
 
   /** Alternatives of (kind, amount) pairs. */

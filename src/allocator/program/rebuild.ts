@@ -1,15 +1,16 @@
 /**
- * Replaces the engine: for more kinds of resources, or to drop unused numbers. All state is sent to the new engine from
- * the records; only the grants of each sorter node are read from the old one.
+ * Replaces the engine: for more kinds of resources, or to drop unused numbers. The ledger and the grants of each sorter
+ * node are copied from the old engine; all other state is sent from the records.
  */
 import { MeteError } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import { Encoding, MAX_KINDS } from './encoding.js';
+import { EngineLedger } from './ledger.js';
 import type { AllocationEngine } from '../engine/engine.js';
 import { NodeState } from '../engine/opcodes.js';
 import type { RoleClients } from '../model.js';
 import { sendRank } from '../demand/priorities.js';
-import { sendAgent, sendAvailable, sendClient, sendConsumption, sendSharedHolds } from './send.js';
+import { sendAgent, sendClient, sendQuotas } from './send.js';
 import type { SorterTree } from '../roles/sorter-tree.js';
 import { type AllocatorState, newProgram, noConstraints, roomFor, sendSettings, type Settings } from '../state.js';
 import { sendAllUsage } from '../roles/usage.js';
@@ -66,21 +67,23 @@ function kindsInUse(state: AllocatorState): Set<string> {
     agent.holdings.forEach(addResources);
     for (const used of agent.unclaimed) addResources(used.resources);
   }
-  for (const { resources } of state.filters.records()) addResources(resources);
+  for (const resources of state.filters.values()) addResources(resources);
+  for (const resources of state.scheduler.withheld.values()) addResources(resources);
   return names;
 }
 
-/** As `ensureKinds`, for the names in `total` and `used`. */
+/** As `ensureKinds`, for the names in `total` and in lists of used resources. */
 export function ensureKindsOf(
   state: AllocatorState,
   field: string,
   total: Resources,
-  used: readonly { readonly resources: Resources }[] = [],
+  uses: readonly (readonly { readonly resources: Resources }[])[] = [],
 ): void {
-  let isKnown = state.encoding.knowsKindsOf(total);
-  for (let i = 0; isKnown && i < used.length; i++) isKnown = state.encoding.knowsKindsOf(used[i]!.resources);
-  if (isKnown) return;
-  const lots = [...total.lots, ...used.flatMap(({ resources }) => resources.lots)];
+  const { encoding } = state;
+  const isKnown = ({ resources }: { readonly resources: Resources }): boolean => encoding.knowsKindsOf(resources);
+  if (encoding.knowsKindsOf(total) && uses.every((used) => used.every(isKnown))) return;
+
+  const lots = [...total.lots, ...uses.flat().flatMap(({ resources }) => resources.lots)];
   ensureKinds(
     state,
     field,
@@ -88,9 +91,10 @@ export function ensureKindsOf(
   );
 }
 
-/** Renumbers when most numbers are unused. */
+/** Renumbers when most numbers may be unused. A larger cluster waits longer, since its rebuild costs more. */
 export function compactIfWorthwhile(state: AllocatorState): void {
-  if (sizeOf(state) > 2 * state.builtSize + COMPACTION_SLACK) rebuildEngine(state, state.encoding.kinds);
+  const slack = COMPACTION_SLACK + state.agents.size;
+  if (sizeOf(state) > 2 * state.builtSize + slack) rebuildEngine(state, state.encoding.kinds);
 }
 
 function sizeOf(state: AllocatorState): number {
@@ -104,7 +108,7 @@ export function rebuildEngine(state: AllocatorState, kinds: number, changed: Par
   const names = state.encoding.kindNames();
   const contents = [...trees(state)].flatMap((tree) => contentsOf(old.engine, tree, names));
   const program = newProgram({ ...state.settings, ...changed }, kinds, () => state.encoding.kindNames());
-  state.encoding = new Encoding(program);
+  state.encoding = new Encoding(program, state.sharedValues);
   // All at once, also those not needed now: capacity is computed from their number.
   for (const name of kindsInUse(state)) state.encoding.kind(name);
   state.program = program;
@@ -114,6 +118,7 @@ export function rebuildEngine(state: AllocatorState, kinds: number, changed: Par
   // The plan does not change by this.
   const { isStale } = state.scheduler;
   resend(state);
+  copyLedger(state);
   state.scheduler.isStale = isStale;
   restoreContents(state, contents);
   state.builtSize = sizeOf(state);
@@ -160,10 +165,7 @@ function resend(state: AllocatorState): void {
   makeNodesAndAgentsKnown(state);
   for (const tree of trees(state)) tree.moveTo(program);
   sendAllUsage(state);
-  for (const agent of state.agents.values()) {
-    sendAgent(state, agent);
-    sendAvailable(state, agent);
-  }
+  for (const index of state.agents.indexes()) sendAgent(state, { index });
   let first = true;
   for (const role of state.roles.values()) {
     encoding.setRoleNodes(role.name, state.roleSorter.leafOf(role.name).id, role.frameworks.root.id);
@@ -175,15 +177,30 @@ function resend(state: AllocatorState): void {
       if (client.overdraft > 0) program.setOverdraft(client.index, client.overdraft);
     }
   }
-  for (const agent of state.agents.values()) {
-    for (const client of agent.holders) sendSharedHolds(state, client, agent);
-  }
-  sendConsumption(state);
-  state.filters.moveTo(program, encoding);
+
+  // Holdings add their part of the consumption when the ledger is copied.
+  const topRoles = [...state.roleTree.roles()].filter(({ parent }) => parent === null);
+  sendQuotas(state, new Map(topRoles.map(({ name, reserved }) => [name, encoding.vector(reserved)])));
   state.totals.changed = true;
 }
 
-/** Restores the content of every node; shared copies have been counted already. */
+/** Fills the new engine's ledger from that of the old one. REQUIRES: it knows all agents and clients. */
+function copyLedger(state: AllocatorState): void {
+  const { agents, scheduler } = state;
+  const ledger = new EngineLedger(state.program, state.encoding.codec, state.clients);
+  for (const agent of agents.values()) {
+    const { index, holders, holdings, unclaimed } = agent;
+    ledger.setTotals([index], agent.total);
+    holders.forEach((client, at) => ledger.hold(client.index, index, holdings[at]!, 0));
+    if (unclaimed.length > 0) ledger.setUnclaimed(index, unclaimed);
+  }
+  for (const [index, resources] of scheduler.withheld) ledger.withhold(index, resources);
+
+  state.filters.moveTo(ledger);
+  state.ledger = agents.ledger = ledger;
+}
+
+/** Restores the content of every node; holdings have been counted already. */
 function restoreContents({ program, encoding }: AllocatorState, contents: readonly NodeContent[]): void {
   program.flush();
   const row = new Float64Array(2 + program.engine.kinds);

@@ -4,9 +4,8 @@
  */
 import type { Limits } from '../../resources/limits.js';
 import type { Quantities } from '../../resources/quantities.js';
-import { topLevelRole } from '../../resources/role-name.js';
 import type { AgentRef } from '../agents/agent-columns.js';
-import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
+import type { AgentProfile } from '../agents/agent-record.js';
 import { sendClientRow } from '../filters/constraint-rows.js';
 import { sendDemand } from '../demand/demand.js';
 import { AgentBar, LotFlag } from '../engine/opcodes.js';
@@ -71,31 +70,6 @@ export function sendTotals({ totals, program, encoding }: AllocatorState): void 
   totals.changed = false;
 }
 
-/** Sends the available resources of the agent. */
-export function sendAvailable(state: AllocatorState, agent: AgentRef): void {
-  state.scheduler.touchAgent(agent.index);
-  sendOfferable(state, agent);
-}
-
-/** Sends what the engine may offer: the available resources, except those that the plan withholds. */
-export function sendOfferable(state: AllocatorState, { index }: AgentRef): void {
-  const {
-    agents,
-    encoding,
-    program,
-    scheduler: { withheld },
-  } = state;
-  const available = agents.availableOf(index);
-  let sent = agents.sent[index] ?? null;
-  if (withheld.size > 0 && withheld.has(index)) {
-    agents.sent[index] = sent = encoding.encode(available.minus(withheld.get(index)!));
-  } else if (sent === null || sent.resources !== available || sent.by !== encoding) {
-    agents.sent[index] = sent = encoding.encode(available);
-    agents.setAvailable(index, sent.resources);
-  }
-  program.setAvailable(index, sent.plain, sent.programLots);
-}
-
 /** The capabilities that an agent requires and a client of the role lacks. */
 export function lacksOf(framework: FrameworkRecord, role: string): number {
   let lacks = 0;
@@ -143,27 +117,10 @@ export function sendClient(state: AllocatorState, client: Client): void {
   if (client.demand !== null) sendDemand(state, client);
 }
 
-/** Sends the shared copies in a client's holding. REQUIRES: it holds resources on the agent. */
-export function sendSharedHolds(state: AllocatorState, client: Client, agent: AgentRecord): void {
-  const held = agent.holdings[agent.holders.indexOf(client)]!;
-  for (const lot of held.lots) {
-    if (!lot.descriptor.shared) continue;
-    state.program.holdShared(client.index, agent.index, state.encoding.encodeLot(lot), lot.copies);
-  }
-}
-
 /** Sends the quota of a top-level role. */
 export function sendQuota(state: AllocatorState, role: string, guarantees: Quantities, limits: Limits): void {
   const { encoding, program } = state;
   program.setQuota(encoding.role(role), encoding.vector(guarantees), encoding.limitVector(limits));
-}
-
-/** Sends the whole consumption of a top-level role: reservations, and unreserved resources held in its subtree. */
-export function sendConsumption(state: AllocatorState): void {
-  const counting = consumptionOf(state);
-  let step = counting.next();
-  while (step.done !== true) step = counting.next();
-  sendQuotas(state, step.value);
 }
 
 /** The consumption of each top-level role; a vector has the kinds of `state.encoding`. */
@@ -175,34 +132,4 @@ export function sendQuotas(state: AllocatorState, consumed: Consumption): void {
     if (role.parent === null) sendQuota(state, role.name, role.quota.guarantees, role.quota.limits);
   }
   for (const [role, vector] of consumed) state.program.consume(state.encoding.role(role), vector);
-}
-
-/** Number of agents after which a count over all agents lets its caller pause. */
-export const AGENTS_PER_STEP = 250;
-
-/** Counts the consumption of the top-level roles, in steps of some agents. */
-export function* consumptionOf({ encoding, roleTree, agents }: AllocatorState): Generator<undefined, Consumption> {
-  const consumed = new Map<string, Float64Array>();
-  const of = (role: string): Float64Array => {
-    const top = topLevelRole(role);
-    let vector = consumed.get(top);
-    if (vector === undefined) consumed.set(top, (vector = new Float64Array(encoding.kinds)));
-    return vector;
-  };
-  for (const role of roleTree.roles()) {
-    if (role.parent === null) {
-      const reserved = encoding.vector(role.reserved);
-      const vector = of(role.name);
-      for (let k = 0; k < vector.length; k++) vector[k]! += reserved[k]!;
-    }
-  }
-  const ignored = new Float64Array(encoding.kinds);
-  let count = 0;
-  for (const agent of agents.values()) {
-    agent.holders.forEach((client, i) => {
-      encoding.sumInto(agent.holdings[i]!, 1, ignored, of(client.role.name));
-    });
-    if (++count % AGENTS_PER_STEP === 0) yield;
-  }
-  return consumed;
 }

@@ -13,19 +13,16 @@ export class ClientColumns {
   readonly roles: string[] = [];
   /** 1 if the client is active and states no demand. */
   takesAll = new Uint8Array(0);
-  /** Number of agents on which the client holds something. */
-  holdings = new Int32Array(0);
   /** The first row in the client's chain of filters, or -1; and the number of those that have not ended. */
   firstFilter = new Int32Array(0);
   filters = new Int32Array(0);
 
-  /** REQUIRES: a former client with this number left no holding and no filter. */
+  /** REQUIRES: a former client with this number left no filter. */
   add(client: Client): void {
     const { index } = client;
-    if (index >= this.holdings.length) {
+    if (index >= this.takesAll.length) {
       const size = Math.max(64, 2 * index);
       this.takesAll = grown(Uint8Array, this.takesAll, size);
-      this.holdings = grown(Int32Array, this.holdings, size);
       this.firstFilter = grown(Int32Array, this.firstFilter, size);
       this.filters = grown(Int32Array, this.filters, size);
     }
@@ -33,6 +30,11 @@ export class ClientColumns {
     this.frameworkIds[index] = client.framework.id;
     this.roles[index] = client.role.name;
     this.firstFilter[index] = -1;
+  }
+
+  /** `===` would read the strings to learn their type, and miss the cache. */
+  hasNames(index: number, frameworkId: string, role: string): boolean {
+    return Object.is(this.frameworkIds[index], frameworkId) && Object.is(this.roles[index], role);
   }
 
   /** Call it when the activity or the demand of a client has changed. */

@@ -74,7 +74,7 @@ function sendRoleNodes(state: AllocatorState, name: string): void {
 
 /** Removes a client that its framework no longer subscribes to, unless it still holds something. */
 export function untrackClient(state: AllocatorState, client: Client): boolean {
-  if (state.clients.holdings[client.index]! > 0) return false;
+  if (state.ledger.holdsAnything(client.index)) return false;
   const { role, framework } = client;
   state.filters.dropClient(client);
   releaseClientRow(state, client);

@@ -9,7 +9,7 @@ import { activateClient, trackClient, untrackClient } from './clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
 import { stopGang } from '../demand/gangs.js';
-import { heldBy, recountAvailable, release, trackUsed } from '../offers/holdings.js';
+import { releaseAll, setUnclaimed, trackUsed } from '../offers/holdings.js';
 import type {
   Client,
   DemandRequest,
@@ -128,25 +128,22 @@ export function addFramework(state: AllocatorState, options: FrameworkOptions): 
 
 /** Tracks the holdings of a new framework; they are no longer unclaimed. */
 function trackHoldings(state: AllocatorState, framework: FrameworkRecord, holdings: readonly PriorHolding[]): void {
-  for (const { agent, role, resources } of holdings) {
-    agent.unclaimed = agent.unclaimed.filter((used) => used.frameworkId !== framework.id);
-    trackUsed(state, framework, agent, { frameworkId: framework.id, role, resources });
+  for (const agent of state.unclaimed.get(framework.id) ?? []) {
+    const others = agent.unclaimed.filter((used) => used.frameworkId !== framework.id);
+    setUnclaimed(state, agent, others);
   }
   state.unclaimed.delete(framework.id);
-  for (const agent of new Set(holdings.map((one) => one.agent))) recountAvailable(state, agent);
+
+  for (const { agent, role, resources } of holdings) {
+    trackUsed(state, framework, agent, { frameworkId: framework.id, role, resources });
+  }
 }
 
 export function removeFramework(state: AllocatorState, id: string): void {
   const framework = frameworkOf(state, id);
   for (const client of framework.clients.values()) replaceDemand(state, client, null);
   framework.roles = new Set();
-  for (const client of [...framework.clients.values()]) {
-    for (const agent of state.agents.values()) {
-      if (state.clients.holdings[client.index] === 0) break;
-      const held = heldBy(agent, client);
-      if (held !== undefined) release(state, client, agent, held);
-    }
-  }
+  for (const client of framework.clients.values()) releaseAll(state, client);
   for (const agent of state.inMaintenance) {
     agent.maintenance?.outstanding.delete(id);
     agent.maintenance?.statuses.delete(id);

@@ -168,7 +168,9 @@ abstract class Sorter {
     for (const lot of resources.lots) {
       if (!lot.descriptor.shared) continue;
       const agent = this.agentNumber(agentId);
-      this.program.holdSharedNode(leaf.id, agent, this.encoding.encodeLot(lot), sign * lot.copies);
+      const { identity } = this.encoding.codec.descriptors.of(lot)!;
+      const shared = { descriptor: identity, kind: this.kind(lot.descriptor.name), amount: lot.amountMilli };
+      this.program.holdSharedNode(leaf.id, agent, shared, sign * lot.copies);
     }
   }
 

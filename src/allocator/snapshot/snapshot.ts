@@ -19,7 +19,7 @@ import { stateOf } from '../demand/demand.js';
 import { customSorterNames, SORTER_OPTIONS } from '../roles/custom-sorter.js';
 import { addFramework } from '../roles/frameworks.js';
 import { restoreGangs, takeGangs } from './gang-snapshot.js';
-import { addHeld, countHeld, noteUnclaimed, recountAvailable } from '../offers/holdings.js';
+import { hold, noteUnclaimed } from '../offers/holdings.js';
 import type { AgentOptions, FrameworkRecord, RequestRecord, Used } from '../model.js';
 import { updateQuota, updateWeights } from '../roles/quota.js';
 import { constraintCompiler } from '../filters/offer-constraints.js';
@@ -297,7 +297,7 @@ function restoreDemand(
 
 function restoreAgent(state: AllocatorState, from: AgentSnapshot): void {
   const parse = ({ resources, ...holder }: HoldingSnapshot): Used => {
-    return { ...holder, resources: state.arithmetic.share(parseResourcesJson(resources)) };
+    return { ...holder, resources: parseResourcesJson(resources) };
   };
   const held = from.held.map(parse);
   const unclaimed = from.unclaimed.map(parse);
@@ -315,15 +315,13 @@ function restoreAgent(state: AllocatorState, from: AgentSnapshot): void {
   const agent = insertAgent(state, options, [...held, ...unclaimed]);
   for (const { frameworkId, role, resources } of held) {
     const client = trackClient(state, state.frameworks.get(frameworkId)!, role);
-    addHeld(agent, client, resources);
-    countHeld(state, client, agent, resources, 1, 0);
+    hold(state, client, agent, resources, 0);
   }
   for (const used of unclaimed) noteUnclaimed(state, agent, used);
   for (const id of from.maintenance?.outstanding ?? []) agent.maintenance!.outstanding.add(id);
   for (const [id, status] of Object.entries(from.maintenance?.statuses ?? {})) {
     agent.maintenance!.statuses.set(id, status);
   }
-  recountAvailable(state, agent);
 }
 
 function restoreFilter(state: AllocatorState, from: FilterSnapshot): void {

@@ -110,10 +110,22 @@ export class AllocatorBatches {
   private flushReleases(): void {
     const { releases, allocator } = this;
     this.releases = [];
+
+    const tasks = {
+      frameworkIds: [] as string[],
+      agentIds: [] as string[],
+      roles: [] as string[],
+      resources: [] as Resources[],
+    };
     for (const { frameworkId, agentId, role, resources, count } of releases) {
       const all = count === 1 ? resources : multiplied(resources, count);
-      if (all !== null) allocator.recoverResources(frameworkId, agentId, role, all);
-      else for (let i = 0; i < count; i++) allocator.recoverResources(frameworkId, agentId, role, resources);
+      for (let left = all === null ? count : 1; left > 0; left--) {
+        tasks.frameworkIds.push(frameworkId);
+        tasks.agentIds.push(agentId);
+        tasks.roles.push(role);
+        tasks.resources.push(all ?? resources);
+      }
     }
+    allocator.releaseTasks(tasks);
   }
 }

@@ -1,5 +1,15 @@
 /** Random valid operations on a model of the engine's state, with their frequencies. */
 import { NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
+import {
+  addFilter,
+  addHolding,
+  endFilter,
+  readClient,
+  refill,
+  release,
+  valueOn,
+  withhold,
+} from './ledger-operations.js';
 import type { World, WorldClient, WorldNode, WorldRole } from './world.js';
 
 /** Writes an operation, or nothing if it is not possible now. */
@@ -23,6 +33,12 @@ function onAgent(operation: (world: World, agent: number) => void): Operation {
   };
 }
 
+function withAgents(operation: Operation): Operation {
+  return (world) => {
+    if (world.agents.size > 0) operation(world);
+  };
+}
+
 function onNode(operation: (world: World, node: WorldNode) => void): Operation {
   return (world) => operation(world, world.choices.one([...world.nodes.values()]));
 }
@@ -35,6 +51,7 @@ function flip(world: World, node: WorldNode | null): void {
 function removeClient(world: World, client: WorldClient): void {
   const nodeFirst = world.choices.chance(50);
   if (nodeFirst && client.node !== null) world.removeNode(client.node);
+  world.ask(Op.RELEASE_CLIENT, client.id);
   world.write(Op.REMOVE_CLIENT, client.id);
   world.clients.delete(client.id);
   if (client.node !== null) world.removeNode(client.node);
@@ -50,20 +67,9 @@ function removeRole(world: World, role: WorldRole): void {
 }
 
 function removeAgent(world: World, agent: number): void {
-  for (const refusal of [...world.refusals.values()]) {
-    if (refusal.agent !== agent) continue;
-    world.write(Op.REMOVE_REFUSAL, refusal.id);
-    world.refusals.delete(refusal.id);
-  }
+  for (let at = world.filters.length - 1; at >= 0; at--) if (world.filters[at]!.agent === agent) endFilter(world, at);
   world.write(Op.REMOVE_AGENT, agent);
   world.agents.delete(agent);
-}
-
-function removeRefusal(world: World): void {
-  if (world.refusals.size === 0) return;
-  const id = world.choices.one([...world.refusals.keys()]);
-  world.write(Op.REMOVE_REFUSAL, id);
-  world.refusals.delete(id);
 }
 
 /** Random signs, so that allocations also shrink. */
@@ -77,25 +83,8 @@ function hold(world: World, client: WorldClient): void {
   world.write(Op.HOLD, client.id, world.choices.below(3), ...signed(world, 5), ...signed(world, 5));
 }
 
-function recover(world: World, client: WorldClient): void {
-  if (client.role.node === null || world.agents.size === 0) return;
-  const { choices } = world;
-  const refusal = world.refusals.size > 0 && choices.chance(50) ? choices.one([...world.refusals.keys()]) : -1;
-  world.write(Op.RECOVER, client.id, choices.one([...world.agents]), refusal);
-}
-
-function copyAvailable(world: World, from: number): void {
-  const agents = Array.from({ length: world.choices.below(4) }, () => world.choices.one([...world.agents]));
-  world.write(Op.COPY_AVAILABLE, from, agents.length, ...agents);
-}
-
-function holdShared(world: World, client: WorldClient): void {
-  if (client.role.node === null || world.agents.size === 0) return;
-  const { choices } = world;
-  const agent = choices.one([...world.agents]);
-  const kind = choices.below(world.kinds);
-  const descriptor = agent * 8 + choices.below(4);
-  world.write(Op.HOLD_SHARED, client.id, agent, descriptor, kind, world.amount(5), choices.below(5) - 2);
+function setSeveralTotals(world: World): void {
+  world.setTotals(Array.from({ length: world.choices.below(4) }, () => world.choices.one([...world.agents])));
 }
 
 function holdSharedNode(world: World, node: WorldNode): void {
@@ -159,16 +148,24 @@ type Table = readonly (readonly [weight: number, operation: Operation])[];
 const CALM: Table = [
   [3, onRole((world, role) => world.write(Op.CONSUME, role.id, ...signed(world, 6)))],
   [5, onClient(hold)],
-  [8, onClient(recover)],
-  [4, onClient(holdShared)],
-  [8, onAgent((world, agent) => world.setAvailable(agent))],
-  [4, onAgent(copyAvailable)],
+  [14, withAgents(release)],
+  [4, withAgents(onClient(addHolding))],
+  [2, onClient((world, client) => world.ask(Op.RELEASE_CLIENT, client.id))],
+  [6, onAgent(refill)],
+  [3, onAgent((world, agent) => world.setTotals([agent]))],
+  [3, withAgents(setSeveralTotals)],
+  [3, onAgent(withhold)],
+  [2, onAgent((world, agent) => world.write(Op.ADD_UNCLAIMED, agent, ...valueOn(world, agent)))],
+  [3, onAgent((world, agent) => world.write(Op.DROP_UNCLAIMED, agent))],
+  [1, (world) => world.addResource()],
+  [2, (world) => world.addVariant()],
+  [2, withAgents(onClient(readClient))],
+  [2, onAgent((world, agent) => world.ask(Op.FIND_REFUSALS, agent, ...valueOn(world, agent)))],
   [2, onAgent((world, agent) => world.writeAgent(agent, ++world.ordinals))],
   [5, onAgent((world, agent) => world.write(Op.NAME_AGENT, agent))],
   [4, onAgent(setExcluded)],
-  [6, (world) => world.agents.size > 0 && world.addRefusal()],
-  [5, (world) => world.refusals.size > 0 && world.refuse(world.choices.one([...world.refusals.keys()]))],
-  [4, removeRefusal],
+  [8, withAgents(onClient(addFilter))],
+  [6, (world) => world.filters.length > 0 && endFilter(world, world.choices.below(world.filters.length))],
   [3, (world) => world.write(Op.SET_TOTALS, ...world.amounts(60))],
   [2, onNode((world, node) => world.write(Op.SET_NODE_WEIGHT, node.id, world.weight()))],
   [2, onNode((world, node) => world.write(Op.SET_NODE_LABEL, node.id, world.label()))],

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { EngineFactory } from '../../../src/allocator/engine/engine.js';
 import { Op } from '../../../src/allocator/engine/opcodes.js';
 import { ENGINES } from '../engines.js';
+import { packed, setTotal } from './packed.js';
 import { play } from './play.js';
 import { prologue } from './programs.js';
 
@@ -13,9 +14,9 @@ const AGENTS = [0, 1, 2, 3, 4];
 /** One client in role 0, and five agents with 4000 of two kinds. */
 function start(factory: EngineFactory) {
   const engine = factory({ kinds: 2, seed: 1, incremental: true, ...SORTERS });
-  const apply = (...program: number[]) => assert.equal(play(engine, { kind: 'apply', program }), 'ok');
+  const apply = (...program: number[]) => assert.match(play(engine, { kind: 'apply', program }), /^ok/);
   apply(...prologue(2));
-  for (const agent of AGENTS) apply(Op.SET_AGENT, agent, agent + 1, 1, 0, Op.SET_AVAILABLE, agent, 4000, 4000, 0);
+  for (const agent of AGENTS) apply(Op.SET_AGENT, agent, agent + 1, 1, 0, ...setTotal(agent, packed([4000, 4000])));
   return { engine, apply };
 }
 
@@ -52,7 +53,7 @@ for (const { name, factory } of ENGINES) {
     assert.equal(left(0), 'left 1000 1000 20000 20000');
     assert.equal(left(1), 'left 0 0 20000 20000');
 
-    apply(Op.CONSUME, 0, 7000, 0, Op.SET_AVAILABLE, 0, 0, 1000, 0);
+    apply(Op.CONSUME, 0, 7000, 0, ...setTotal(0, packed([0, 1000])));
     assert.equal(left(2), 'left 8000 1000 16000 17000');
     assert.equal(left(3), 'RangeError: role 3 does not exist');
   });

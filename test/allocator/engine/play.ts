@@ -4,8 +4,9 @@ import {
   type EngineFactory,
   type EngineOptions,
   GRANT_STRIDE,
-  GRANT_WHOLE,
 } from '../../../src/allocator/engine/engine.js';
+import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
+import { NativeEngine } from '../../../src/allocator/native/native-engine.js';
 
 /** A call of the engine. */
 export type Step =
@@ -21,19 +22,25 @@ function exact(value: number): string {
   return Object.is(value, -0) ? '-0' : String(value);
 }
 
-/** The grants of the last cycle, each with its amounts and the tasks of each request. */
-export function grantsOf(engine: AllocationEngine, count: number): string[] {
-  const grants: string[] = [];
-  for (let g = 0; g < count; g++) {
-    const [client, agent, shape, offset] = engine.grants.subarray(g * GRANT_STRIDE, (g + 1) * GRANT_STRIDE);
-    const length = shape === GRANT_WHOLE ? 0 : engine.kinds + 2 * shape!;
-    const end = offset! + length;
-    const tasks = shape === GRANT_WHOLE ? 0 : engine.amounts[end]!;
-    const numbers = [...engine.amounts.subarray(offset, end), ...engine.amounts.subarray(end + 1, end + 1 + tasks)];
-    const amounts = numbers.map(exact);
-    grants.push(`${client} ${agent} ${shape}${amounts.map((amount) => ` ${amount}`).join('')}`);
-  }
-  return grants;
+/** The grants of the last cycle, each with its packed value and the tasks of each request. */
+export function grantsOf({ grants, amounts }: AllocationEngine, count: number): string[] {
+  return Array.from({ length: count }, (_, g) => {
+    const [client, agent, , offset] = grants.subarray(g * GRANT_STRIDE, (g + 1) * GRANT_STRIDE);
+    const end = offset! + 1 + amounts[offset!]!;
+    const tasks = amounts.subarray(end + 1, end + 1 + amounts[end]!);
+    return [client!, agent!, ...amounts.subarray(offset, end), ...tasks].map(exact).join(' ');
+  });
+}
+
+/** Executes a program and returns its output. The interface of engines has no length of it: callers know its form. */
+export function outputOf(engine: AllocationEngine, program: readonly number[]): number[] {
+  const output = engine instanceof TypeScriptEngine ? engine['tables'].output : null;
+  output?.clear();
+  engine.ops.set(program);
+  engine.apply(program.length);
+
+  const length = engine instanceof NativeEngine ? engine['native'].outputLength() : output!.length;
+  return Array.from(engine.amounts.subarray(0, length));
 }
 
 const out = new Int32Array(1 << 16);
@@ -43,9 +50,7 @@ export function play(engine: AllocationEngine, step: Step): string {
   try {
     switch (step.kind) {
       case 'apply':
-        engine.ops.set(step.program);
-        engine.apply(step.program.length);
-        return 'ok';
+        return ['ok', ...outputOf(engine, step.program).map(exact)].join(' ');
       case 'cycle': {
         const count = engine.cycle(step.run, step.all);
         return [`grants ${count}`, ...grantsOf(engine, count)].join('\n');

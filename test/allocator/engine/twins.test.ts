@@ -4,11 +4,13 @@ import { test } from 'node:test';
 import fc from '../../property.js';
 import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
 import type { EngineFactory } from '../../../src/allocator/engine/engine.js';
+import { Operands } from '../../../src/allocator/engine/operands.js';
+import { Op, ReleaseVerdict } from '../../../src/allocator/engine/opcodes.js';
 import { loadAddon } from '../../../src/allocator/native/load-addon.js';
 import { NativeEngine } from '../../../src/allocator/native/native-engine.js';
 import { seedCount } from '../../seeds.js';
-import { playAll, type Step } from './play.js';
-import { crowdSteps, noise, numbers, options, prologue, sparseSteps, stepsOf } from './programs.js';
+import { play, playAll, type Step } from './play.js';
+import { crowdSteps, noise, numbers, numbersOf, options, prologue, sparseSteps, stepsOf } from './programs.js';
 
 const loaded = loadAddon();
 const skip = 'addon' in loaded ? false : `no addon on this machine: ${loaded.reasons.join('; ')}`;
@@ -23,7 +25,7 @@ const RUNS = Number(process.env['METE_TWIN_RUNS'] ?? seedCount(300));
 test('engines agree on valid programs, including counters', { skip }, () => {
   fc.assert(
     fc.property(options(fc.boolean()), numbers(1500), (engineOptions, decisions) => {
-      const steps = stepsOf(engineOptions.kinds, decisions);
+      const steps = stepsOf(engineOptions, decisions);
       assert.deepEqual(playAll(native, engineOptions, steps), playAll(typescript, engineOptions, steps));
     }),
     { numRuns: RUNS },
@@ -45,7 +47,7 @@ test('engines agree with hundreds of siblings and agents', { skip }, () => {
 test('valid programs are accepted', () => {
   fc.assert(
     fc.property(options(fc.boolean()), numbers(1500), (engineOptions, decisions) => {
-      const shown = playAll(typescript, engineOptions, stepsOf(engineOptions.kinds, decisions));
+      const shown = playAll(typescript, engineOptions, stepsOf(engineOptions, decisions));
       assert.deepEqual(
         shown.filter((line) => line.includes('Error: ')),
         [],
@@ -55,10 +57,36 @@ test('valid programs are accepted', () => {
   );
 });
 
+test('valid programs have every operation, and releases with every verdict', (t) => {
+  const sorters = { randomRoles: false, randomFrameworks: false, hierarchicalRoles: false };
+  const engineOptions = { kinds: 2, seed: 1, incremental: true, ...sorters };
+  const worlds = [1, 2, 3, 4, 5, 6].map((seed) => stepsOf(engineOptions, numbersOf(seed, 3000)));
+
+  const { mock } = t.mock.method(Operands.prototype, 'opcode');
+  const opcodes = new Set<number | undefined>();
+  const verdicts = new Set<number>();
+  for (const steps of worlds) {
+    const engine = typescript(engineOptions);
+    for (const step of steps) {
+      const shown = play(engine, step);
+      const executed = mock.calls.map(({ result }) => result);
+      mock.resetCalls();
+      for (const opcode of executed) opcodes.add(opcode);
+      if (executed.at(-1) === Op.RELEASE) verdicts.add(Number(shown.split(' ')[1]));
+    }
+  }
+
+  assert.deepEqual(
+    Object.entries(Op).filter(([, opcode]) => !opcodes.has(opcode)),
+    [],
+  );
+  assert.deepEqual(verdicts, new Set(Object.values(ReleaseVerdict)));
+});
+
 test('incremental and complete cycles make the same grants', () => {
   fc.assert(
     fc.property(options(fc.constant(true)), numbers(1500), (engineOptions, decisions) => {
-      const steps = stepsOf(engineOptions.kinds, decisions);
+      const steps = stepsOf(engineOptions, decisions);
       const incremental = playAll(typescript, engineOptions, steps);
       const naive = playAll(typescript, { ...engineOptions, incremental: false }, steps);
       assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
@@ -70,7 +98,7 @@ test('incremental and complete cycles make the same grants', () => {
 test('walks that skip most clients make the grants of complete cycles, in both engines', () => {
   fc.assert(
     fc.property(options(fc.constant(true)), fc.nat(), (engineOptions, seed) => {
-      const steps = sparseSteps(engineOptions.kinds, seed);
+      const steps = sparseSteps(engineOptions, seed);
       const incremental = playAll(typescript, engineOptions, steps);
       const naive = playAll(typescript, { ...engineOptions, incremental: false }, steps);
       assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
@@ -86,7 +114,10 @@ function aftermath(run: number): Step[] {
   return [
     { kind: 'cycle', run, all: true },
     { kind: 'cycle', run: run + 1, all: false },
+    { kind: 'apply', program: [Op.READ_MEMORY] },
     ...nodes.flatMap((node): Step[] => [
+      { kind: 'apply', program: [Op.READ_FREE, node] },
+      { kind: 'apply', program: [Op.READ_HOLDINGS, node] },
       { kind: 'read', node },
       { kind: 'quota', role: node },
       { kind: 'sort', root: node },
@@ -99,7 +130,7 @@ test('engines agree on corrupted programs', { skip }, () => {
   const spoil = fc.array(fc.tuple(fc.nat(), noise), { minLength: 1, maxLength: 12 });
   fc.assert(
     fc.property(options(fc.boolean()), numbers(800), spoil, (engineOptions, decisions, spoilt) => {
-      const steps = stepsOf(engineOptions.kinds, decisions);
+      const steps = stepsOf(engineOptions, decisions);
       for (const [at, number] of spoilt) {
         const step = steps[at % steps.length]!;
         if (step.kind === 'apply' && step.program.length > 0) {

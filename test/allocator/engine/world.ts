@@ -1,8 +1,12 @@
 /**
- * A model of the engine's state: existing nodes, roles, clients, agents and refusals, so that random operations are
- * valid. It does not model allocation.
+ * A model of the engine's state: existing nodes, roles, clients, agents, descriptors and filters, so that random
+ * operations are valid. It does not model allocation: it records its steps, and asks an engine that plays them.
  */
+import type { EngineOptions } from '../../../src/allocator/engine/engine.js';
 import { LotFlag, NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
+import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
+import { definePlain, packed } from './packed.js';
+import { outputOf, type Step } from './play.js';
 
 /** Random numbers for choices; after the last one every choice is the first option. */
 export class Choices {
@@ -48,9 +52,18 @@ export interface WorldClient {
   node: WorldNode | null;
 }
 
-export interface WorldRefusal {
-  readonly id: number;
+interface WorldFilter {
+  readonly refusal: number;
+  readonly client: number;
   readonly agent: number;
+}
+
+/** A resource that is not plain. */
+interface WorldResource {
+  /** Its first descriptor, and the variants. */
+  readonly descriptors: number[];
+  readonly flags: number;
+  readonly key: number;
 }
 
 /** The lowest unused number from 0 on. */
@@ -61,24 +74,32 @@ function freeId(used: ReadonlySet<number>): number {
 }
 
 export class World {
-  readonly program: number[] = [];
+  readonly kinds: number;
+  readonly steps: Step[] = [];
+  private readonly program: number[] = [];
+  private readonly engine: TypeScriptEngine;
+  /** In the order of their lots. */
+  private readonly resources: WorldResource[] = [];
+  private descriptors: number;
+  private run = 0;
   readonly nodes = new Map<number, WorldNode>();
   readonly roles = new Map<number, WorldRole>();
   readonly clients = new Map<number, WorldClient>();
   readonly agents = new Set<number>();
-  readonly refusals = new Map<number, WorldRefusal>();
+  readonly filters: WorldFilter[] = [];
   readonly roleRoot: WorldNode;
   minimums = 0;
   constraints = 0;
   ordinals = 0;
-  values = 0;
   labels = 0;
 
   constructor(
-    readonly kinds: number,
+    options: EngineOptions,
     readonly choices: Choices,
   ) {
-    this.write(Op.SET_TOTALS, ...this.amounts(50));
+    this.kinds = this.descriptors = options.kinds;
+    this.engine = new TypeScriptEngine(options);
+    this.write(Op.SET_TOTALS, ...this.amounts(50), ...definePlain(this.kinds));
     this.roleRoot = this.addNode(null, NodeState.INTERNAL);
     this.setMinimum();
   }
@@ -87,9 +108,23 @@ export class World {
     for (const number of numbers) this.program.push(number);
   }
 
-  /** Returns the written numbers and clears the buffer. */
-  takeProgram(): number[] {
-    return this.program.splice(0);
+  /** Makes a step of the written numbers, and returns its output. */
+  flush(): number[] {
+    const program = this.program.splice(0);
+    if (program.length > 0) this.steps.push({ kind: 'apply', program });
+    return outputOf(this.engine, program);
+  }
+
+  /** Ends the program with an operation, so that the step shows its output. */
+  ask(...numbers: number[]): number[] {
+    this.write(...numbers);
+    return this.flush();
+  }
+
+  cycle(all: boolean): void {
+    this.flush();
+    this.steps.push({ kind: 'cycle', run: ++this.run, all });
+    this.engine.cycle(this.run, all);
   }
 
   /** Mostly small round numbers, so that ties and exact fits are frequent. */
@@ -218,7 +253,7 @@ export class World {
     const id = freeId(this.agents);
     this.agents.add(id);
     this.writeAgent(id, ++this.ordinals);
-    this.setAvailable(id);
+    this.setTotals([id]);
   }
 
   writeAgent(id: number, ordinal: number): void {
@@ -226,54 +261,63 @@ export class World {
     this.write(Op.SET_AGENT, id, ordinal, choices.chance(90) ? 1 : 0, choices.chance(70) ? 0 : choices.below(16));
   }
 
-  setAvailable(id: number): void {
-    const count = this.choices.chance(50) ? 0 : this.choices.below(4);
-    const lots = Array.from({ length: count }, (_, l) => this.lot(id * 8 + l)).flat();
-    this.write(Op.SET_AVAILABLE, id, ...this.amounts(8), count, ...lots);
+  /** The new total may be less than what is held. */
+  setTotals(agents: readonly number[]): void {
+    this.write(Op.SET_AGENT_TOTALS, ...this.value(8), agents.length, ...agents);
   }
 
-  private lot(descriptor: number): number[] {
-    const { choices } = this;
-    let flags = choices.chance(60) ? choices.one([0, LotFlag.NON_SCALAR, LotFlag.INDIVISIBLE]) : choices.below(128);
+  /** A packed value. It may define descriptors, so its operation must not have been begun. */
+  value(high: number): number[] {
+    const { choices, resources } = this;
+    if (choices.chance(50)) return packed(this.amounts(high));
+    if (choices.chance(100 / (1 + resources.length))) this.addResource();
+
+    const chosen = new Set(Array.from({ length: 1 + choices.below(3) }, () => choices.one(resources)));
+    const lots = resources.filter((resource) => chosen.has(resource)).flatMap((resource) => this.lot(resource));
+    return packed(this.amounts(high), ...lots);
+  }
+
+  addResource(): void {
+    const { choices, resources } = this;
+    const { INDIVISIBLE, NON_SCALAR, RESERVED, SHARED, SPECIAL } = LotFlag;
+    const usual = [SPECIAL, NON_SCALAR, NON_SCALAR, INDIVISIBLE, INDIVISIBLE | SHARED];
     const role = choices.chance(30) ? choices.below(this.roles.size + 1) - 1 : -1;
-    if (role >= 0) flags |= LotFlag.RESERVED;
-    const value = (flags & LotFlag.NON_SCALAR) === 0 ? -1 : this.value();
-    const amount = (flags & LotFlag.NON_SCALAR) === 0 ? this.amount(6) : 1000 * (1 + choices.below(4));
-    return [descriptor, choices.below(this.kinds), flags, role, amount, value];
+    const flags = (choices.chance(60) ? choices.one(usual) : 1 + choices.below(127)) | (role >= 0 ? RESERVED : 0);
+    const unit = (flags & (INDIVISIBLE | SHARED)) === 0 ? 1 : this.amount(4) || 1000;
+
+    // The numbers of the descriptors order resources with equal keys.
+    const key = this.kinds + choices.below(4);
+    this.write(Op.DEFINE_DESCRIPTOR, this.descriptors, -1, choices.below(this.kinds), flags, role, unit, 1, key);
+    resources.push({ descriptors: [this.descriptors++], flags, key });
+    resources.sort((a, b) => a.key - b.key);
   }
 
-  /** An existing or new value. */
-  private value(): number {
+  addVariant(): void {
+    if (this.resources.length === 0) return;
+
+    const { descriptors } = this.choices.one(this.resources);
+    this.write(Op.DEFINE_DESCRIPTOR, this.descriptors, this.choices.one(descriptors));
+    descriptors.push(this.descriptors++);
+  }
+
+  private lot({ descriptors, flags }: WorldResource): number[] {
     const { choices } = this;
-    if (this.values > 0 && choices.chance(50)) return choices.below(this.values);
+    const descriptor = choices.one(descriptors);
+    if ((flags & LotFlag.NON_SCALAR) !== 0) return [descriptor, ...this.ranges()];
+    if ((flags & (LotFlag.INDIVISIBLE | LotFlag.SHARED)) !== 0) return [descriptor, choices.one([1, 1, 2, 3])];
+    return [descriptor, this.amount(6) || 1000];
+  }
+
+  private ranges(): number[] {
+    const { choices } = this;
     const ranges: number[] = [];
-    let at = choices.below(3);
+    let at = choices.below(3) + (choices.chance(90) ? 0 : Number.MAX_SAFE_INTEGER - 19);
     for (let pair = choices.below(3); pair >= 0; pair--) {
       const end = at + choices.below(4);
       ranges.push(at, end);
       at = end + 2 + choices.below(3);
     }
-    this.write(Op.DEFINE_VALUE, this.values, ranges.length, ...ranges);
-    return this.values++;
-  }
-
-  addRefusal(): void {
-    const { choices } = this;
-    const id = freeId(new Set(this.refusals.keys()));
-    const agent = choices.one([...this.agents]);
-    this.refusals.set(id, { id, agent });
-    const count = choices.below(3);
-    const lots = Array.from({ length: count }, (_, l) => {
-      return [agent * 8 + l, this.amount(6), choices.chance(50) ? -1 : this.value()];
-    }).flat();
-    this.write(Op.ADD_REFUSAL, id, agent, ...this.amounts(9), count, ...lots);
-    this.refuse(id);
-  }
-
-  refuse(refusal: number): void {
-    if (this.clients.size === 0) return;
-    const client = this.choices.one([...this.clients.keys()]);
-    this.write(Op.SET_REFUSED, refusal, client, this.choices.chance(75) ? 1 : 0);
+    return [-ranges.length, ...ranges];
   }
 
   setMinimum(): void {

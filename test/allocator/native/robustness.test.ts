@@ -8,10 +8,11 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Worker } from 'node:worker_threads';
-import { NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
+import { LotFlag, NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
 import { mix32 } from '../../../src/base/mix32.js';
 import { loadAddon, type NativeAddon, type NativeFunctions } from '../../../src/allocator/native/load-addon.js';
 import { NativeEngine } from '../../../src/allocator/native/native-engine.js';
+import { defineDescriptor, definePlain, packed, setTotal } from '../engine/packed.js';
 
 const loaded = loadAddon();
 const skip = 'addon' in loaded ? false : `no addon on this machine: ${loaded.reasons.join('; ')}`;
@@ -33,8 +34,9 @@ function call(callee: unknown, ...args: readonly unknown[]): unknown {
 const METHODS = [
   'apply',
   'cycle',
-  'fetch',
-  'amountCount',
+  'fetchGrants',
+  'fetchOutput',
+  'outputLength',
   'sort',
   'shuffle',
   'readNode',
@@ -118,16 +120,17 @@ const OPTIONS = {
 
 /**
  * Creates a role, clients and agents, so that a cycle makes a partial grant on each agent: the client lacks the
- * capability for one lot.
+ * capability for one lot. The agents differ, so that no two grants share their output.
  */
-function fill(engine: Pick<NativeFunctions, 'apply'>, agents: number): void {
+function fill(engine: { apply(ops: Float64Array, length: number): unknown }, agents: number): void {
   const program = [
     ...[Op.SET_TOTALS, 100, 100, Op.SET_MINIMUM, 0, 0, Op.ADD_NODE, 0, -1, 0, NodeState.INTERNAL, 1],
     ...[Op.ADD_NODE, 1, 0, 0, NodeState.ACTIVE, 1, Op.ADD_NODE, 2, -1, 0, NodeState.INTERNAL, 1],
     ...[Op.ADD_NODE, 3, 2, 0, NodeState.ACTIVE, 1, Op.SET_ROLE, 0, 1, 2, -1, 0, Op.SET_CLIENT, 0, 3, 0, 0, 0, 0, -1],
+    ...[...definePlain(2), ...defineDescriptor(2, 0, LotFlag.REVOCABLE)],
   ];
   for (let agent = 0; agent < agents; agent++) {
-    program.push(Op.SET_AGENT, agent, agent + 1, 1, 0, Op.SET_AVAILABLE, agent, 5, 5, 1, 0, 0, 4, -1, 9, -1);
+    program.push(Op.SET_AGENT, agent, agent + 1, 1, 0, ...setTotal(agent, packed([5, 5 + agent], 2, 9)));
   }
   engine.apply(Float64Array.from(program), program.length);
 }
@@ -136,26 +139,42 @@ test('buffers that are too small stay unchanged, and the grants can be fetched l
   const engine = create();
   fill(engine, 10);
   const grants = new Int32Array(40);
-  const amounts = new Float64Array(30);
+  const amounts = new Float64Array(60);
   assert.equal(engine.cycle(1, true, grants.subarray(1), amounts), -11);
-  assert.equal(engine.fetch(grants, amounts.subarray(1)), -11);
-  assert.equal(engine.fetch(grants, detached(new Float64Array(30))), -11);
+  assert.throws(() => engine.fetchGrants(grants.subarray(1)), { message: 'there is room for 39 numbers, not for 40' });
+  assert.throws(() => engine.fetchOutput(amounts.subarray(1)), { message: 'there is room for 59 numbers, not for 60' });
+  assert.throws(() => engine.fetchOutput(detached(new Float64Array(60))), { name: 'RangeError' });
   assert.ok(grants.every((number) => number === 0) && amounts.every((number) => number === 0), 'nothing was written');
-  assert.equal(engine.amountCount(), 30);
-  assert.equal(engine.fetch(grants, amounts), 10);
-  // Two amounts, and no requests of a stated demand, for each grant.
-  assert.deepEqual([...amounts], Array.from({ length: 10 }, () => [5, 5, 0]).flat());
+  assert.equal(engine.outputLength(), 60);
+  assert.equal(engine.fetchGrants(grants), 10);
+  assert.equal(engine.fetchOutput(amounts), 60);
+  // Two lots, and no requests of a stated demand, for each grant.
+  const agents = [...grants].filter((_, at) => at % 4 === 1);
+  assert.deepEqual(
+    [...amounts],
+    agents.flatMap((agent) => [...packed([5, 5 + agent]), 0]),
+  );
   assert.throws(() => engine.readNode(3, new Float64Array(3)), { message: 'there is room for 3 numbers, not for 4' });
   assert.throws(() => engine.sort(2, new Int32Array(0)), { message: 'there is room for 0 numbers, not for 1' });
   assert.throws(() => engine.shuffle(2, 1, detached(new Int32Array(4))), { name: 'RangeError' });
+});
+
+test('an output that is longer than its program can be fetched later', { skip }, () => {
+  const engine = create();
+  fill(engine, 1);
+  const memory = Float64Array.of(Op.READ_FREE, 0, 77, 77, 77, 77, 77, 77);
+  assert.equal(engine.apply(memory.subarray(0, 2), 2), 8);
+  assert.deepEqual([...memory], [Op.READ_FREE, 0, 77, 77, 77, 77, 77, 77]);
+  assert.equal(engine.fetchOutput(memory), 8);
+  assert.deepEqual([...memory], [0, ...packed([5, 5], 2, 9)]);
 });
 
 test('the adapter enlarges its buffers for large numbers of grants', { skip }, () => {
   const engine = new NativeEngine(addon(), OPTIONS);
   fill({ apply: (ops, length) => (engine.ops.set(ops), engine.apply(length)) }, 900);
   assert.equal(engine.cycle(1, true), 900);
-  assert.ok(engine.grants.length >= 3600 && engine.amounts.length >= 2700);
-  assert.deepEqual([...engine.grants.subarray(3596, 3600)].slice(2), [0, 2697]);
+  assert.ok(engine.grants.length >= 3600 && engine.amounts.length >= 5400);
+  assert.deepEqual([...engine.grants.subarray(3596, 3600)].slice(2), [899, 5394]);
 });
 
 test('buffers may be detached, shrunk, shared or views at any time', { skip }, () => {
@@ -206,8 +225,8 @@ test('engines and their functions can be garbage collected in any order', { skip
   for (let i = 0; i < 400; i++) {
     const engine = create(4);
     if (i % 3 === 0) engine.close();
-    const { counters, amountCount } = engine;
-    if (i % 4 === 0) kept.push(i % 8 === 0 ? counters : amountCount);
+    const { counters, outputLength } = engine;
+    if (i % 4 === 0) kept.push(i % 8 === 0 ? counters : outputLength);
     if (i % 50 === 0) collect();
     if (i % 7 === 0) kept.splice(i % (kept.length + 1), 1);
   }
@@ -225,7 +244,7 @@ test('two copies of the addon can be loaded', { skip }, () => {
     assert.notEqual(copy.createEngine, addon().createEngine);
     for (const engine of [create(2, copy), create(2, addon())]) {
       fill(engine, 2);
-      assert.equal(engine.cycle(1, true, new Int32Array(8), new Float64Array(8)), 2);
+      assert.equal(engine.cycle(1, true, new Int32Array(8), new Float64Array(12)), 2);
     }
   } finally {
     rmSync(folder, { recursive: true });
@@ -242,7 +261,7 @@ const WORKER = `
     ops.set([1, 10, 10, 3, 0, -1, 0, 1, 1, 3, 1, 0, 0, 2, 1]);
     engine.apply(ops, 15);
     for (let n = 0; n < 200; n++) {
-      for (let k = 0; k < 20; k++) ops[k] = (n * 31 + k * 17 + i) % 30;
+      for (let k = 0; k < 20; k++) ops[k] = (n * 31 + k * 17 + i) % 63;
       try { engine.apply(ops, 20); } catch (error) { if (!(error instanceof RangeError)) throw error; }
       sum += engine.cycle(n, true, new Int32Array(64), new Float64Array(64));
     }
@@ -279,6 +298,6 @@ test('each worker has its own engines, which are freed at its exit', { skip }, a
     work(path, 1e9, false, true),
   ]);
   assert.ok(first.includes('done') && second.includes('done') && third.includes('busy'));
-  assert.equal(here.cycle(1, true, new Int32Array(8), new Float64Array(8)), 2);
+  assert.equal(here.cycle(1, true, new Int32Array(8), new Float64Array(12)), 2);
   here.close();
 });

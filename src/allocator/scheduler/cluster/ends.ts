@@ -3,7 +3,7 @@
  * from the duration for which the resources were offered, from a task's time limit, or from an estimate. Resources
  * without an end may be held for ever.
  */
-import { addQuantities, NO_QUANTITIES, subtractQuantities } from '../../../resources/quantities.js';
+import { addQuantities, subtractQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import type { Client, ExpectedEnd, HeldResources } from '../../model.js';
@@ -55,8 +55,7 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
   const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
   if (own.length === 0) return;
-  const holding = agent.holdings[agent.holders.indexOf(client)];
-  const held = holding === undefined ? NO_QUANTITIES : plannedAmounts(holding);
+  const held = plannedAmounts(agent.heldBy(client));
   const sums = new Map<string, number>();
   for (const { amounts } of own) for (const [name, amount] of amounts) sums.set(name, (sums.get(name) ?? 0) + amount);
   let excess = subtractQuantities(sums, held);

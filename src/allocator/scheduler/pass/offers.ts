@@ -7,7 +7,7 @@ import { isPlanned, sendDemand } from '../../demand/demand.js';
 import { refreshGang } from '../../demand/gangs.js';
 import { updatePriority } from '../../demand/priorities.js';
 import type { Client, Offer, PlannedOffer } from '../../model.js';
-import { addHeld, countHeld, setAvailable } from '../../offers/holdings.js';
+import { hold } from '../../offers/holdings.js';
 import type { AllocatorState } from '../../state.js';
 import { addEnd } from '../cluster/ends.js';
 import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts, sumOfPools } from '../cluster/pools.js';
@@ -105,9 +105,7 @@ export class Starts {
       if (resources === null) return;
 
       const { agent } = row;
-      addHeld(agent, client, resources);
-      countHeld(state, client, agent, resources, 1, 1);
-      setAvailable(state, agent, agent.available.minus(resources));
+      hold(state, client, agent, resources, 1);
       addEnd(state.scheduler, agent, { client, endMs, isEstimate: false, amounts: plannedAmounts(resources) });
 
       const offer = offerOf(entry, row, resources, endMs);
@@ -171,7 +169,7 @@ export class Starts {
     }
 
     const resources = this.withoutPortsOfOthers(lastOf(available.lots, taken), start, others);
-    return this.state.arithmetic.share(spared.size === 0 ? resources : resources.minus(lastOf(available.lots, spared)));
+    return this.state.sharedValues.of(spared.size === 0 ? resources : resources.minus(lastOf(available.lots, spared)));
   }
 
   /**

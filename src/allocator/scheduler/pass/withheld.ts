@@ -5,7 +5,6 @@
 import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
-import { sendOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { keyOf, lastOf, plannedAmounts } from '../cluster/pools.js';
 import { headroomOf } from '../cluster/quotas.js';
@@ -70,5 +69,5 @@ function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resou
   if (resources.equals(withheld.get(agent.index) ?? Resources.EMPTY)) return;
   if (resources.isEmpty) withheld.delete(agent.index);
   else withheld.set(agent.index, resources);
-  sendOfferable(state, agent);
+  state.ledger.withhold(agent.index, resources);
 }

@@ -1,6 +1,5 @@
 /** Explains when a framework's tasks are planned to start, what they wait for, and how they could start sooner. */
 import type { ExplainedStart, PlanExplanation } from '../../../../allocator/scheduler/views/what-if.js';
-import { withPauses } from '../../../../allocator/explain/why.js';
 import { counted } from '../../../../base/counted.js';
 import type { PlanJson } from '../../../../protocol/master-responses.js';
 import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
@@ -37,7 +36,7 @@ export function* planOf(
     // The master keeps running while an explanation is computed, so the framework may have left the role by now.
     if (!state.frameworks.has(framework.id) || !framework.roles.has(role)) continue;
     const { requests } = state.allocator.queue.demand({ frameworkId: framework.id, role }, context.request);
-    const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request), '' as const);
+    const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request));
     if (plan === null) continue;
     const { wanted, id } = requests![plan.index]!;
     const { start } = plan;
@@ -146,4 +145,11 @@ function earlierTexts({ withAgents, withDuration, withPriority }: PlanExplanatio
     texts.push(`${inText(nowMs, withPriority.startMs)} with priority ${withPriority.priority}`);
   }
   return texts;
+}
+
+/** Yields an empty text for each step, so that the caller can pause there. */
+function* withPauses<T>(steps: Generator<undefined, T>): Generator<'', T> {
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield '';
+  return step.value;
 }

@@ -1,0 +1,78 @@
+/**
+ * A list for each agent, whose entries are a few integers. Twin of native/core/agent_lists. A list is one block, so a
+ * search reads few cache lines. Entries keep the order in which they were appended.
+ */
+import { BlockPool, sizeClassOf } from './block-pool.js';
+import { grown } from './grown.js';
+
+/** The fields of a list: its block, and its number of entries. */
+const LIST = 2;
+const COUNT = 1;
+
+export class AgentLists {
+  private lists = new Int32Array(0);
+  private readonly pool = new BlockPool(Int32Array);
+
+  /** `width`: the cells of an entry, a power of two. */
+  constructor(private readonly width: number) {}
+
+  /** The array with all entries. It may move whenever a list changes its length. */
+  get cells(): Int32Array {
+    return this.pool.cells;
+  }
+
+  /** Adds empty lists for the agents below `capacity`. */
+  reserve(capacity: number): void {
+    if (capacity * LIST > this.lists.length) this.lists = grown(Int32Array, this.lists, capacity * LIST);
+  }
+
+  /** The number of an agent's entries. Their places are below it. */
+  count(agent: number): number {
+    return this.lists[agent * LIST + COUNT]!;
+  }
+
+  /** The position of an entry in `cells`. */
+  entry(agent: number, place: number): number {
+    return this.lists[agent * LIST]! + place * this.width;
+  }
+
+  /** The place of the newest entry that begins with this key; -1 if there is none. */
+  find(agent: number, key: number): number {
+    const { cells, width } = this;
+    const block = this.entry(agent, 0);
+    let place = this.count(agent) - 1;
+    while (place >= 0 && cells[block + place * width] !== key) place--;
+    return place;
+  }
+
+  /** Returns the position of the new entry, which the caller fills. */
+  append(agent: number): number {
+    const place = this.count(agent);
+    this.resize(agent, place + 1);
+    return this.entry(agent, place);
+  }
+
+  remove(agent: number, place: number): void {
+    const { cells, width } = this;
+    const last = this.count(agent) - 1;
+    for (let at = this.entry(agent, place), end = this.entry(agent, last); at < end; at++)
+      cells[at] = cells[at + width]!;
+    this.resize(agent, last);
+  }
+
+  /** Sets the number of entries. The list moves if it needs a block of another size. */
+  private resize(agent: number, count: number): void {
+    const { lists, pool, width } = this;
+    const before = this.count(agent);
+    lists[agent * LIST + COUNT] = count;
+    if (before > 0 && count > 0 && sizeClassOf(before) === sizeClassOf(count)) return;
+
+    const from = lists[agent * LIST]!;
+    const to = count === 0 ? 0 : pool.take(count * width);
+    const { cells } = pool;
+    for (let at = 0, end = Math.min(before, count) * width; at < end; at++) cells[to + at] = cells[from + at]!;
+
+    if (before > 0) pool.giveBack(from, before * width);
+    lists[agent * LIST] = to;
+  }
+}

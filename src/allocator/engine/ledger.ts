@@ -1,0 +1,254 @@
+/**
+ * The ledger: moves resources between an agent and its clients. Twin of native/core/ledger.
+ *
+ * Invariants between operations:
+ *
+ * 1. What is free on an agent is its total minus all its holdings. Shared lots stay free while they are held.
+ * 2. The table of agents offers what is free, except what the caller withholds.
+ * 3. Sorters and quota count each holding of a client. No holding is empty, and its client exists.
+ * 4. An agent is overcommitted if its total lacks a part of its holdings, as after it has shrunk.
+ */
+import { AgentSet } from './agent-set.js';
+import type { AgentTable } from './agent-table.js';
+import { grown } from './grown.js';
+import { type HoldingTable, UNCLAIMED } from './holdings.js';
+import { LotFlag } from './opcodes.js';
+import { lotEnd } from './packed-lots.js';
+import type { RoleTable } from './role-table.js';
+import type { SharedHolds } from './shared-holds.js';
+import type { SorterForest } from './sorter-forest.js';
+import { EMPTY, type ValueStore } from './values.js';
+
+/** What the caller withholds on an agent, and the part of it that is free. */
+interface Withheld {
+  readonly wanted: number;
+  kept: number;
+}
+
+interface LedgerTables {
+  readonly agents: AgentTable;
+  readonly forest: SorterForest;
+  readonly holdings: HoldingTable;
+  readonly holds: SharedHolds;
+  readonly roles: RoleTable;
+  readonly values: ValueStore;
+}
+
+export class Ledger {
+  readonly overcommitted = new AgentSet();
+  private totals = new Int32Array(0);
+  private readonly withheld = new Map<number, Withheld>();
+  /** The overcommitted agents on which resources were released. */
+  private readonly uncounted: number[] = [];
+  /** The scalars of the value that is being counted, and the part of them under quota. */
+  private readonly amounts: Float64Array;
+  private readonly governed: Float64Array;
+
+  constructor(private readonly tables: LedgerTables) {
+    this.amounts = new Float64Array(tables.roles.kinds);
+    this.governed = new Float64Array(tables.roles.kinds);
+  }
+
+  /** Makes room for all numbers that the table of agents has room for. */
+  reserve(): void {
+    const { agents, holdings } = this.tables;
+    holdings.reserve(agents.capacity);
+    if (agents.capacity > this.totals.length) this.totals = grown(Int32Array, this.totals, agents.capacity);
+  }
+
+  /** Drops the total and the holdings of an agent. */
+  removeAgent(agent: number): void {
+    const { holdings, values } = this.tables;
+    for (let place = holdings.count(agent) - 1; place >= 0; place--) {
+      const client = holdings.client(agent, place);
+      const held = holdings.value(agent, place);
+      if (client !== UNCLAIMED) this.count(client, agent, held, -1, 0);
+
+      values.drop(held);
+      holdings.remove(agent, place);
+    }
+
+    this.withhold(agent, EMPTY);
+    this.setTotal(agent, EMPTY);
+  }
+
+  setTotal(agent: number, total: number): void {
+    const { values } = this.tables;
+    values.keep(total);
+    values.drop(this.totals[agent]!);
+    this.totals[agent] = total;
+    this.recount(agent);
+  }
+
+  /** Frees the holdings of unknown frameworks. */
+  dropUnclaimed(agent: number): void {
+    const { holdings, values } = this.tables;
+    for (let place = holdings.find(agent, UNCLAIMED); place >= 0; place = holdings.find(agent, UNCLAIMED)) {
+      values.drop(holdings.value(agent, place));
+      holdings.remove(agent, place);
+    }
+    this.recount(agent);
+  }
+
+  /** Computes what is free from the total and the holdings. */
+  recount(agent: number): void {
+    const { holdings, values } = this.tables;
+    let free = values.keep(this.totals[agent]!);
+    this.overcommitted.delete(agent);
+
+    // One holding at a time: in the sum of several, a port that is held twice would count once.
+    for (let place = 0; place < holdings.count(agent); place++) {
+      free = this.without(agent, free, holdings.value(agent, place));
+    }
+    this.setFree(agent, free);
+  }
+
+  /** Sets the resources that cycles must not offer on an agent. */
+  withhold(agent: number, wanted: number): void {
+    const { values } = this.tables;
+    const free = this.free(agent);
+    const before = this.withheld.get(agent);
+    values.drop(before?.wanted ?? EMPTY);
+    values.drop(before?.kept ?? EMPTY);
+
+    if (wanted === EMPTY) this.withheld.delete(agent);
+    else this.withheld.set(agent, { wanted: values.keep(wanted), kept: EMPTY });
+    this.setFree(agent, free);
+  }
+
+  /** What is free on an agent, withheld or not. The caller gets a reference. */
+  free(agent: number): number {
+    const { agents, values } = this.tables;
+    return values.plus(agents.available(agent), this.withheldOn(agent)?.kept ?? EMPTY);
+  }
+
+  /** Books a grant of a cycle, which counts all but its shared lots itself. REQUIRES: the agent offers the value. */
+  grant(client: number, agent: number, granted: number): void {
+    const { agents, values } = this.tables;
+    this.addToHolding(client, agent, granted);
+
+    const taken = values.nonShared(granted);
+    if (taken !== granted) this.countShared(client, agent, granted, 1);
+    agents.shrink(agent, values.minus(agents.available(agent), taken));
+    values.drop(taken);
+  }
+
+  /** As `grant`, for all that the agent offers. REQUIRES: that has no shared lots. */
+  grantAll(client: number, agent: number): void {
+    this.addToHolding(client, agent, this.tables.agents.available(agent));
+    this.tables.agents.takeAll(agent);
+  }
+
+  /** Gives resources to a client outside of a cycle, and counts them with so many grants. */
+  hold(client: number, agent: number, value: number, grants: number): void {
+    if (value === EMPTY) return;
+
+    this.addToHolding(client, agent, value);
+    this.count(client, agent, value, 1, grants);
+    this.setFree(agent, this.without(agent, this.free(agent), value));
+  }
+
+  /**
+   * Frees resources that the caller has subtracted from a client's holding, and removes the holding if it is empty.
+   * REQUIRES: `finishReleases` follows when all that was subtracted is released.
+   */
+  release(client: number, agent: number, released: number): void {
+    const { holdings, values } = this.tables;
+    const place = holdings.find(agent, client);
+    if (place >= 0 && holdings.value(agent, place) === EMPTY) holdings.remove(agent, place);
+
+    const flags = this.count(client, agent, released, -1, 0);
+    if (this.overcommitted.has(agent)) return void this.uncounted.push(agent);
+
+    const freed = (flags & LotFlag.SHARED) === 0 ? values.keep(released) : values.nonShared(released);
+    const before = this.free(agent);
+    this.setFree(agent, values.plus(before, freed));
+    values.drop(before);
+    values.drop(freed);
+  }
+
+  /** What is released on an overcommitted agent may not be there any more, so it is counted anew. */
+  finishReleases(): void {
+    while (this.uncounted.length > 0) this.recount(this.uncounted.pop()!);
+  }
+
+  /** Frees all that a client holds on an agent; false if that is nothing. */
+  releaseHolding(client: number, agent: number): boolean {
+    const { holdings, values } = this.tables;
+    const place = holdings.find(agent, client);
+    if (place < 0) return false;
+
+    const held = holdings.value(agent, place);
+    holdings.setValue(agent, place, EMPTY);
+    this.release(client, agent, held);
+    this.finishReleases();
+    values.drop(held);
+    return true;
+  }
+
+  /** Counts `sign` times a value for a client in sorters and quota. Returns the flags that any of its lots has. */
+  private count(client: number, agent: number, value: number, sign: number, grants: number): number {
+    const { forest, roles, values } = this.tables;
+    const role = roles.clientRole[client]!;
+    const flags = values.sum(value, sign, this.amounts, this.governed);
+
+    forest.allocate(roles.clientNode[client]!, this.amounts, 0, grants);
+    forest.allocate(roles.roleNode[role]!, this.amounts, 0, grants);
+    roles.consume(role, this.governed, 0);
+    if ((flags & LotFlag.SHARED) !== 0) this.countShared(client, agent, value, sign);
+    return flags;
+  }
+
+  /** Adds copies of a value's shared lots to a client and its role in the sorters; -1 removes them. */
+  private countShared(client: number, agent: number, value: number, sign: number): void {
+    const { holds, roles, values } = this.tables;
+    const { cells } = values;
+    for (let lot = values.begin(value), end = values.end(value); lot < end; lot = lotEnd(cells, lot)) {
+      const { identity, kind, flags, unit } = values.descriptors.list[cells[lot]!]!;
+      if ((flags & LotFlag.SHARED) === 0) continue;
+
+      const copies = sign * cells[lot + 1]!;
+      holds.change(roles.clientNode[client]!, agent, identity, kind, unit, copies);
+      holds.change(roles.roleNode[roles.clientRole[client]!]!, agent, identity, kind, unit, copies);
+    }
+  }
+
+  private addToHolding(client: number, agent: number, value: number): void {
+    const { holdings, values } = this.tables;
+    const place = holdings.find(agent, client);
+    if (place < 0) return holdings.append(agent, client, values.keep(value));
+
+    const before = holdings.value(agent, place);
+    holdings.setValue(agent, place, values.plus(before, value));
+    values.drop(before);
+  }
+
+  /** Subtracts held resources from free ones, whose reference it takes. Notes if they do not suffice. */
+  private without(agent: number, free: number, held: number): number {
+    const { values } = this.tables;
+    const taken = values.nonShared(held);
+    if (!values.contains(free, taken)) this.overcommitted.add(agent);
+
+    const rest = values.minus(free, taken);
+    values.drop(taken);
+    values.drop(free);
+    return rest;
+  }
+
+  /** Takes the reference of `free`. */
+  private setFree(agent: number, free: number): void {
+    const { agents, values } = this.tables;
+    const withheld = this.withheldOn(agent);
+    if (withheld === undefined) return agents.setAvailable(agent, free);
+
+    const offered = values.minus(free, withheld.wanted);
+    values.drop(withheld.kept);
+    withheld.kept = values.minus(free, offered);
+    values.drop(free);
+    agents.setAvailable(agent, offered);
+  }
+
+  private withheldOn(agent: number): Withheld | undefined {
+    return this.withheld.size === 0 ? undefined : this.withheld.get(agent);
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Returns: resources that clients give back, such as declined offers and ended tasks. Twin of native/core/returns.
+ *
+ * The caller stages any number of them, which changes nothing else. `finish` then releases all of them or none. The
+ * result is that of releasing one after the other.
+ */
+import { grown } from './grown.js';
+import { ReleaseVerdict } from './opcodes.js';
+import type { EngineTables } from './tables.js';
+import { EMPTY } from './values.js';
+
+/** The fields of a return. */
+const FIELDS = 6;
+const CLIENT = 0;
+const AGENT = 1;
+/** The staged value that the client must hold. */
+const OFFERED = 2;
+/** What the uses leave of it, and what is therefore released. The return has a reference. */
+const UNUSED = 3;
+/** 1 if the client declines the unused part. */
+const IS_DECLINED = 4;
+/** During `finish`: the client's holding before this return. */
+const HELD_BEFORE = 5;
+
+type ReturnTables = Pick<EngineTables, 'holdings' | 'ledger' | 'output' | 'refusals' | 'values'>;
+
+export class Returns {
+  valueCount = 0;
+  count = 0;
+  private staged = new Int32Array(16);
+  private fields = new Int32Array(16 * FIELDS);
+  private useCount = 0;
+  /** The first use that did not fit; -1: none. */
+  private misfit = -1;
+
+  constructor(private readonly tables: ReturnTables) {}
+
+  /** Takes the reference of the value. Returns and uses name it by its position among the staged values. */
+  stageValue(value: number): void {
+    if (this.valueCount === this.staged.length) this.staged = grown(Int32Array, this.staged, 2 * this.valueCount);
+    this.staged[this.valueCount++] = value;
+  }
+
+  stageReturn(client: number, agent: number, position: number, isDeclined: number): void {
+    const at = this.count++ * FIELDS;
+    if (at === this.fields.length) this.fields = grown(Int32Array, this.fields, 2 * at);
+
+    const { fields } = this;
+    fields[at + CLIENT] = client;
+    fields[at + AGENT] = agent;
+    fields[at + OFFERED] = this.staged[position]!;
+    fields[at + UNUSED] = this.tables.values.keep(this.staged[position]!);
+    fields[at + IS_DECLINED] = isDeclined;
+  }
+
+  /** The client keeps a part of a staged return, for a task. */
+  stageUse(number: number, position: number): void {
+    const { values } = this.tables;
+    const unused = this.fields[number * FIELDS + UNUSED]!;
+    const used = this.staged[position]!;
+    if (this.misfit < 0 && !values.contains(unused, used)) this.misfit = this.useCount;
+
+    this.fields[number * FIELDS + UNUSED] = values.minus(unused, used);
+    values.drop(unused);
+    this.useCount++;
+  }
+
+  /** Releases the staged returns if all are valid, unless `isCheck`. Writes the output of `Op.RELEASE`. */
+  finish(isCheck: boolean): void {
+    const { output } = this.tables;
+    let valid = 0;
+    while (valid < this.count && this.subtract(valid * FIELDS)) valid++;
+
+    output.clear();
+    if (valid < this.count) output.pushPair(ReleaseVerdict.NOT_HELD, valid);
+    else if (this.misfit >= 0) output.pushPair(ReleaseVerdict.MISFIT, this.misfit);
+    else output.pushPair(ReleaseVerdict.VALID, this.count);
+
+    if (isCheck || valid < this.count || this.misfit >= 0) {
+      while (valid > 0) this.restore(--valid * FIELDS);
+    } else {
+      for (let number = 0; number < this.count; number++) output.push(this.release(number * FIELDS));
+      this.tables.ledger.finishReleases();
+    }
+    this.clear();
+  }
+
+  /** Subtracts a return from its holding, and remembers the holding; false if the client does not hold it. */
+  private subtract(at: number): boolean {
+    const { holdings, values } = this.tables;
+    const { fields } = this;
+    const agent = fields[at + AGENT]!;
+    const place = holdings.find(agent, fields[at + CLIENT]!);
+    if (place < 0) return false;
+
+    const held = holdings.value(agent, place);
+    const unused = fields[at + UNUSED]!;
+    if (values.isSame(held, unused) && unused === fields[at + OFFERED]) {
+      // The holding's own value returns, since other agents and filters may share it.
+      fields[at + UNUSED] = values.keep(held);
+      values.drop(unused);
+    } else if (!values.contains(held, fields[at + OFFERED]!)) {
+      return false;
+    }
+
+    fields[at + HELD_BEFORE] = held;
+    holdings.setValue(agent, place, values.minus(held, fields[at + UNUSED]!));
+    return true;
+  }
+
+  /** Undoes `subtract`. */
+  private restore(at: number): void {
+    const { holdings, values } = this.tables;
+    const agent = this.fields[at + AGENT]!;
+    const place = holdings.find(agent, this.fields[at + CLIENT]!);
+    values.drop(holdings.value(agent, place));
+    holdings.setValue(agent, place, this.fields[at + HELD_BEFORE]!);
+  }
+
+  /** Completes a return after `subtract`. The result is the refusal of its filter; -1: none. */
+  private release(at: number): number {
+    const { ledger, refusals, values } = this.tables;
+    const client = this.fields[at + CLIENT]!;
+    const agent = this.fields[at + AGENT]!;
+    const unused = this.fields[at + UNUSED]!;
+    values.drop(this.fields[at + HELD_BEFORE]!);
+    if (unused === EMPTY) return -1;
+
+    ledger.release(client, agent, unused);
+    return this.fields[at + IS_DECLINED] === 1 ? refusals.addFilter(client, agent, unused) : -1;
+  }
+
+  private clear(): void {
+    const { values } = this.tables;
+    while (this.count > 0) values.drop(this.fields[--this.count * FIELDS + UNUSED]!);
+    while (this.valueCount > 0) values.drop(this.staged[--this.valueCount]!);
+    this.useCount = 0;
+    this.misfit = -1;
+  }
+}

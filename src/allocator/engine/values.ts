@@ -1,0 +1,261 @@
+/**
+ * Values: resources in flat memory, with their arithmetic. Twin of native/core/values.
+ *
+ * A value is a block with packed lots (packed-lots.ts), and is known by a number. It never changes, so equal agents,
+ * their offers and their filters can share one. It counts its references: whoever gets a value from a method here must
+ * `drop` it or hand it on. Arguments are only borrowed.
+ *
+ * A small table remembers recent values by their hashes. A new value is usually one of them if there are few different
+ * ones, as with equal tasks. So these stay in the cache, and are unpacked once for all their offers.
+ */
+import { BlockPool } from './block-pool.js';
+import type { DescriptorTable } from './descriptors.js';
+import { LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
+import { addLots, containsLot, copyLot, lotEnd, subtractLots } from './packed-lots.js';
+
+/** The only value without lots. It needs no references. */
+export const EMPTY = 0;
+
+/** The cells of a block before its lots. */
+const HEAD = 4;
+const REFERENCES = 0;
+/** For the list of grants. */
+const MARK = 1;
+const HASH = 2;
+/** Of the lots; 0 in a free block. */
+const LENGTH = 3;
+
+const RECENT_VALUES = 4096;
+
+/** A hash covers so many numbers: the usual scalars, and the first ranges. */
+const HASHED_NUMBERS = 16;
+
+const mixed = new Float64Array(1);
+const mixedWords = new Int32Array(mixed.buffer);
+
+/** REQUIRES: the count of the numbers is even, as in every list of lots. */
+function hashOf(numbers: Float64Array, begin: number, end: number): number {
+  let sum = end - begin;
+  for (let at = begin; at < end && at < begin + HASHED_NUMBERS; at += 2) {
+    sum = sum * 0.7548776662466927 + (numbers[at]! * 0.5698402909980532 + numbers[at + 1]!);
+  }
+
+  mixed[0] = sum;
+  const hash = Math.imul(mixedWords[0]! ^ mixedWords[1]!, 0x9e3779b1);
+  return hash ^ (hash >>> 16);
+}
+
+export class ValueStore {
+  /** The number of values that exist, besides `EMPTY`. */
+  count = 0;
+  private readonly pool = new BlockPool(Float64Array);
+  /** For each slot a hash, then a value that had it. The table has no references, so the value may be gone. */
+  private readonly recent = new Int32Array(2 * RECENT_VALUES);
+  /** Results are written here first, since their length is not known before. */
+  private draft = new Float64Array(64);
+
+  constructor(readonly descriptors: DescriptorTable) {
+    this.setMark(this.pool.take(HEAD), -1);
+  }
+
+  /** The array with the lots of all values. It may move whenever a value is made. */
+  get cells(): Float64Array {
+    return this.pool.cells;
+  }
+
+  /** The cells of all blocks, free or not. */
+  get cellCount(): number {
+    return this.pool.size;
+  }
+
+  /** The position of a value's first lot in `cells`. */
+  begin(value: number): number {
+    return value + HEAD;
+  }
+
+  end(value: number): number {
+    return value + HEAD + this.length(value);
+  }
+
+  length(value: number): number {
+    return this.cells[value + LENGTH]! | 0;
+  }
+
+  /** Equal for values with the same numbers. */
+  hash(value: number): number {
+    return this.cells[value + HASH]! | 0;
+  }
+
+  /** What `setMark` has stored; -1 in a new value. */
+  mark(value: number): number {
+    return this.cells[value + MARK]!;
+  }
+
+  setMark(value: number, mark: number): void {
+    this.cells[value + MARK] = mark;
+  }
+
+  /** An array with room for `length` numbers, to write the lots for `make`. */
+  draftFor(length: number): Float64Array {
+    if (length > this.draft.length) this.draft = new Float64Array(2 * length);
+    return this.draft;
+  }
+
+  /** A value with the lots in `source`, from `begin` to before `end`. REQUIRES: `source` is not `cells`. */
+  make(source: Float64Array, begin: number, end: number): number {
+    if (begin === end) return EMPTY;
+
+    const { recent } = this;
+    const hash = hashOf(source, begin, end);
+    const slot = 2 * (hash & (RECENT_VALUES - 1));
+    if (recent[slot] === hash && this.hasLots(recent[slot + 1]!, source, begin, end))
+      return this.keep(recent[slot + 1]!);
+
+    const value = this.pool.take(HEAD + end - begin);
+    recent[slot] = hash;
+    recent[slot + 1] = value;
+
+    const { cells } = this;
+    cells[value + REFERENCES] = 1;
+    cells[value + MARK] = -1;
+    cells[value + HASH] = hash;
+    cells[value + LENGTH] = end - begin;
+    for (let at = begin, to = value + HEAD; at < end; at++, to++) cells[to] = source[at]!;
+
+    this.count++;
+    return value;
+  }
+
+  /** Adds a reference. */
+  keep(value: number): number {
+    this.cells[value + REFERENCES]!++;
+    return value;
+  }
+
+  /** Removes a reference; the last one frees the value. */
+  drop(value: number): void {
+    if (value === EMPTY || --this.cells[value + REFERENCES]! > 0) return;
+
+    this.pool.giveBack(value, HEAD + this.length(value));
+    this.cells[value + LENGTH] = 0;
+    this.count--;
+  }
+
+  /** Whether two values can replace each other: they have the same numbers. */
+  isSame(a: number, b: number): boolean {
+    return a === b || this.hasLots(a, this.cells, this.begin(b), this.end(b));
+  }
+
+  private hasLots(value: number, source: Float64Array, begin: number, end: number): boolean {
+    if (this.length(value) !== end - begin) return false;
+
+    const { cells } = this;
+    for (let at = begin, own = this.begin(value); at < end; at++, own++) if (cells[own] !== source[at]) return false;
+    return true;
+  }
+
+  contains(whole: number, part: number): boolean {
+    if (whole === part) return true;
+
+    const { cells, descriptors } = this;
+    const wholeEnd = this.end(whole);
+    let i = this.begin(whole);
+    for (let j = this.begin(part), partEnd = this.end(part); j < partEnd; j = lotEnd(cells, j)) {
+      while (i < wholeEnd && descriptors.compare(cells[i]!, cells[j]!) !== 0) i = lotEnd(cells, i);
+      if (i === wholeEnd || !containsLot(cells, i, cells, j)) return false;
+    }
+    return true;
+  }
+
+  /** Of two variants of a resource it keeps the one that `Resources.plus` keeps: that of the longer list, or of `a`. */
+  plus(a: number, b: number): number {
+    if (a === EMPTY) return this.keep(b);
+    if (b === EMPTY) return this.keep(a);
+
+    const { cells, descriptors } = this;
+    const out = this.draftFor(this.length(a) + this.length(b));
+    const aEnd = this.end(a);
+    const bEnd = this.end(b);
+    let i = this.begin(a);
+    let j = this.begin(b);
+    let to = 0;
+
+    while (i < aEnd || j < bEnd) {
+      const order = i === aEnd ? 1 : j === bEnd ? -1 : descriptors.compare(cells[i]!, cells[j]!);
+      if (order === 0 && cells[i] !== cells[j] && this.lotCount(a) < this.lotCount(b)) return this.plus(b, a);
+
+      to = order === 0 ? addLots(cells, i, j, out, to) : copyLot(cells, order < 0 ? i : j, out, to);
+      if (order <= 0) i = lotEnd(cells, i);
+      if (order >= 0) j = lotEnd(cells, j);
+    }
+    return this.make(out, 0, to);
+  }
+
+  private lotCount(value: number): number {
+    let count = 0;
+    for (let lot = this.begin(value), end = this.end(value); lot < end; lot = lotEnd(this.cells, lot)) count++;
+    return count;
+  }
+
+  /** What `a` has beyond `b`. Amounts stop at zero. */
+  minus(a: number, b: number): number {
+    if (a === b || a === EMPTY) return EMPTY;
+    if (b === EMPTY) return this.keep(a);
+
+    const { cells, descriptors } = this;
+    const out = this.draftFor(this.length(a) + this.length(b));
+    const bEnd = this.end(b);
+    let j = this.begin(b);
+    let to = 0;
+
+    for (let i = this.begin(a), aEnd = this.end(a); i < aEnd; i = lotEnd(cells, i)) {
+      let order = -1;
+      while (j < bEnd && (order = descriptors.compare(cells[i]!, cells[j]!)) > 0) j = lotEnd(cells, j);
+
+      to = order === 0 ? subtractLots(cells, i, j, out, to) : copyLot(cells, i, out, to);
+      if (order === 0) j = lotEnd(cells, j);
+    }
+    return this.make(out, 0, to);
+  }
+
+  /** The value without its shared lots. */
+  nonShared(value: number): number {
+    const { cells } = this;
+    const end = this.end(value);
+    let firstShared = this.begin(value);
+    while (firstShared < end && !this.isShared(firstShared)) firstShared = lotEnd(cells, firstShared);
+    if (firstShared === end) return this.keep(value);
+
+    const out = this.draftFor(this.length(value));
+    let to = 0;
+    for (let lot = this.begin(value); lot < end; lot = lotEnd(cells, lot)) {
+      if (!this.isShared(lot)) to = copyLot(cells, lot, out, to);
+    }
+    return this.make(out, 0, to);
+  }
+
+  private isShared(lot: number): boolean {
+    return (this.descriptors.list[this.cells[lot]!]!.flags & LotFlag.SHARED) !== 0;
+  }
+
+  /**
+   * Writes `sign` times the scalars of a value by kind, without shared lots; and the part of them under quota. Returns
+   * the flags that any lot has.
+   */
+  sum(value: number, sign: number, all: Float64Array, governed: Float64Array): number {
+    for (let k = 0; k < all.length; k++) all[k] = governed[k] = 0;
+
+    const { cells } = this;
+    let anyFlags = 0;
+    for (let lot = this.begin(value), end = this.end(value); lot < end; lot = lotEnd(cells, lot)) {
+      const { kind, flags, unit } = this.descriptors.list[cells[lot]!]!;
+      anyFlags |= flags;
+      if ((flags & (LotFlag.NON_SCALAR | LotFlag.SHARED)) !== 0) continue;
+
+      const amount = sign * unit * cells[lot + 1]!;
+      all[kind]! += amount;
+      if ((flags & OUTSIDE_QUOTA) === 0) governed[kind]! += amount;
+    }
+    return anyFlags;
+  }
+}

@@ -1,0 +1,113 @@
+/** Answers to rows of offers: each framework keeps the resources of its new tasks, and gives the rest back. */
+import { invalid, MeteError } from '../../base/errors.js';
+import type { Resources } from '../../resources/resources.js';
+import { taskAt } from '../checks/task-columns.js';
+import type { Filters, LaunchedTasks } from '../model.js';
+import { notHeld } from './holdings.js';
+import { checkRow, isRow, type OfferColumns } from './offer-rows.js';
+import { addRow, isUsual, type Rows, runBatch } from './returned-offers.js';
+import type { Rejection, Returns } from './returns.js';
+
+export function answerRows(
+  returns: Returns,
+  offers: OfferColumns,
+  rows: Rows,
+  tasks: LaunchedTasks,
+  filters: Filters | null,
+): void {
+  const answers = new Answers(returns, offers, rows, tasks);
+  runBatch(
+    returns,
+    filters,
+    () => answers.addAll(),
+    (rejection) => answers.errorOf(rejection),
+  );
+}
+
+/** One call. Only the engine subtracts the tasks from usual rows; of the other rows, demand needs to know the rest. */
+class Answers {
+  /** For each position in the list of rows: the number of its return, if the row is usual. */
+  private readonly returnNumbers: Int32Array;
+  /** The position of each row, unless all are answered. */
+  private readonly positions = new Map<number, number>();
+  /** What the tasks leave of the other rows, by row. */
+  private readonly rests = new Map<number, Resources>();
+  /** The task of each use that was staged. */
+  private readonly stagedTasks: number[] = [];
+
+  constructor(
+    private readonly returns: Returns,
+    private readonly offers: OfferColumns,
+    private readonly rows: Rows,
+    private readonly tasks: LaunchedTasks,
+  ) {
+    this.returnNumbers = new Int32Array(rows?.length ?? offers.count);
+  }
+
+  addAll(): void {
+    for (let position = 0; position < this.returnNumbers.length; position++) this.addRowAt(position);
+    for (let task = 0; task < this.tasks.resources.length; task++) this.addTask(task);
+
+    for (const [row, rest] of this.rests) {
+      const offer = this.offers.offer(row);
+      if (!this.returns.add(row, offer, true, offer.resources.minus(rest))) throw this.notHeld(row);
+    }
+  }
+
+  errorOf({ failed, position }: Rejection): MeteError {
+    return failed === 'held' ? this.notHeld(position) : this.misfit(this.stagedTasks[position]!);
+  }
+
+  private addRowAt(position: number): void {
+    const { offers, returns, rows } = this;
+    const row = rows === null ? position : this.listedRow(rows, position);
+    if (!isUsual(returns, offers, row)) return void this.rests.set(row, offers.resources(row));
+
+    this.returnNumbers[position] = returns.count;
+    if (!addRow(returns, offers, row)) throw this.notHeld(row);
+  }
+
+  private listedRow(rows: ArrayLike<number>, position: number): number {
+    const row = rows[position]!;
+    if (!isRow(row, this.offers.count)) checkRow(`rows[${position}]`, row, this.offers.count);
+    if (this.positions.has(row)) throw invalid(`rows[${position}]`, row, 'it is listed twice', 'answer each row once');
+
+    this.positions.set(row, position);
+    return row;
+  }
+
+  private addTask(task: number): void {
+    const { rests, returns, tasks } = this;
+    const row = tasks.rows[task]!;
+    const position = this.rows === null && isRow(row, this.offers.count) ? row : this.positions.get(row);
+    if (position === undefined) {
+      throw invalid(`tasks.rows[${task}]`, row, 'this call does not answer such a row', 'give an answered row');
+    }
+
+    const resources = taskAt(tasks, task);
+    const rest = rests.size === 0 ? undefined : rests.get(row);
+    if (rest !== undefined) {
+      if (!rest.contains(resources)) throw this.misfit(task);
+      return void rests.set(row, rest.minus(resources));
+    }
+
+    const value = returns.stage(resources);
+    if (value < 0) throw this.misfit(task);
+    returns.addUse(this.returnNumbers[position]!, value);
+    this.stagedTasks.push(task);
+  }
+
+  private notHeld(row: number): MeteError {
+    return notHeld(this.offers.offer(row), `row ${row}`);
+  }
+
+  private misfit(task: number): MeteError {
+    const row = this.tasks.rows[task]!;
+    return new MeteError('NOT_HELD', {
+      field: `task ${task}`,
+      value: taskAt(this.tasks, task).toString(),
+      reason: `row ${row} offers ${this.offers.resources(row).toString()}, and its earlier tasks count too`,
+      hint: 'use only resources of the offer, and each port once',
+    });
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * The offers of the latest run that their frameworks certainly still hold, since nothing has changed on their agents.
+ * A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
+ * share one call.
+ */
+import type { ReturnedOffer } from '../model.js';
+import type { AllocatorState } from '../state.js';
+import { OfferColumns } from './offer-rows.js';
+
+export class OpenRows {
+  offers = new OfferColumns(null);
+  /** The row after the last one that was found. Most callers answer in the order of the offers. */
+  private next = 0;
+
+  constructor(private readonly state: AllocatorState) {}
+
+  /** Call it with the offers of every run, even if there are none. */
+  replace(offers: OfferColumns): OfferColumns {
+    this.offers = offers;
+    this.next = 0;
+    return offers;
+  }
+
+  /** The open row that contains a return, if its client is active and states no demand; otherwise -1. */
+  find({ frameworkId, agentId, role, resources, planned }: ReturnedOffer): number {
+    const { offers, state } = this;
+    const row = this.rowOn(agentId);
+    const client = row < 0 ? null : offers.clients[row]!;
+    if (client === null || !state.ledger.isUnchangedSinceGrant(offers.agents[row]!)) return -1;
+    if (!state.clients.hasNames(client.index, frameworkId, role)) return -1;
+    if (state.clients.takesAll[client.index] === 0 || planned !== undefined) return -1;
+
+    return offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
+  }
+
+  private rowOn(agentId: string): number {
+    const { offers, next } = this;
+    // `===` would read the string to learn its type, and miss the cache.
+    if (next < offers.count && Object.is(offers.agentIds[next], agentId)) return this.next++;
+
+    const { agents } = this.state;
+    const agent = agents.indexOf(agentId);
+    const row = agent < 0 ? offers.count : agents.firstOffer[agent]!;
+    if (row >= offers.count || offers.agents[row] !== agent) return -1;
+
+    this.next = row + 1;
+    return row;
+  }
+}

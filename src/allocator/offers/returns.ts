@@ -1,0 +1,250 @@
+/**
+ * A batch of returns: resources that frameworks give back in one call, all or none. The engine checks and books them
+ * (engine/returns.ts); this class resolves names, and then updates filters, demand and the scheduler.
+ *
+ * A call runs `begin`, adds its returns, and ends with `finish` or `cancel`. Until then nothing changes. Returns that
+ * cannot fail may instead be deferred; the allocator runs `settle` before any other access to its state.
+ */
+import { Resources } from '../../resources/resources.js';
+import { wantAgain } from '../demand/demand-changes.js';
+import { grown } from '../engine/grown.js';
+import { ReleaseVerdict } from '../engine/opcodes.js';
+import type { Client, Filters, FrameworkRecord, PlannedOffer, ReturnedOffer } from '../model.js';
+import { untrackClient } from '../roles/clients.js';
+import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
+import type { AllocatorState } from '../state.js';
+import { filterDeadlineMs } from './allocated-resources.js';
+import { OpenRows } from './open-rows.js';
+import type { OfferedValue } from './offered-values.js';
+
+/** Why a batch was refused. */
+export interface Rejection {
+  /** `held`: a framework does not hold a return. `use`: a task does not fit into its offer. */
+  readonly failed: 'held' | 'use';
+  /** The caller's position of that return, or the number of that use. */
+  readonly position: number;
+}
+
+/** A return that concerns more than the ledger: its client states demand, or is not active in its role. */
+interface FollowUp {
+  readonly client: Client;
+  readonly agentId: string;
+  readonly resources: Resources;
+  readonly isUnused: boolean;
+  readonly planned: PlannedOffer | undefined;
+}
+
+/** The numbers in the output of `Op.RELEASE` before the refusals. */
+const VERDICT_LENGTH = 2;
+
+/** Deferred returns are released in parts of this size, whose memory stays in the cache. */
+const MAX_DEFERRED = 512;
+
+export class Returns {
+  readonly openRows: OpenRows;
+  /** The number of staged returns. */
+  count = 0;
+  /** Numbers the batches of an allocator. */
+  private serial = 0;
+  private clients = new Int32Array(64);
+  private agents = new Int32Array(64);
+  private positions = new Int32Array(64);
+  private valueCount = 0;
+  private lastValue: Resources | null = null;
+  /** The end of the filters; 0: there are none. */
+  private deadlineMs = 0;
+  private followUps: FollowUp[] = [];
+  private isDeferred = false;
+
+  constructor(readonly state: AllocatorState) {
+    this.openRows = new OpenRows(state);
+  }
+
+  /** Accepts a return for a later release, if it cannot fail. */
+  defer(returned: ReturnedOffer, filters: Filters | null): boolean {
+    const row = this.openRows.find(returned);
+    if (row < 0) return false;
+
+    const fits = this.isDeferred && this.count < MAX_DEFERRED;
+    if (!fits || this.deadlineMs !== filterDeadlineMs(this.state, filters)) this.begin(filters);
+    this.isDeferred = true;
+
+    this.addOpen(0, row, returned.resources);
+    this.state.ledger.noteChange(this.openRows.offers.agents[row]!);
+    return true;
+  }
+
+  /** Releases the deferred returns. */
+  settle(): void {
+    if (!this.isDeferred) return;
+
+    this.isDeferred = false;
+    this.finish();
+  }
+
+  begin(filters: Filters | null): void {
+    this.settle();
+    this.serial++;
+    this.count = 0;
+    this.valueCount = 0;
+    this.lastValue = null;
+    this.deadlineMs = filterDeadlineMs(this.state, filters);
+    if (this.followUps.length > 0) this.followUps = [];
+  }
+
+  /**
+   * Adds a return by names; it is ignored if its framework or its agent is gone. `isUnused`: it counts as demand again.
+   * The framework keeps `used`, which must be a part of it. False if the framework cannot hold the return.
+   */
+  add(position: number, returned: ReturnedOffer, isUnused: boolean, used = Resources.EMPTY): boolean {
+    const { frameworkId, agentId, role, resources, planned } = returned;
+    const { agents, clients, frameworks } = this.state;
+    const framework = frameworks.get(frameworkId);
+    if (framework === undefined || resources.isEmpty) return true;
+
+    const client = clientIn(framework, role);
+    const agent = agents.indexOf(agentId);
+    if (client === undefined) return agent < 0;
+
+    const isUsual = clients.takesAll[client.index] === 1 && planned === undefined;
+    if (!isUsual && agent >= 0 && this.takesFromGang(client, agent, resources)) return false;
+
+    const rest = isUsual ? Resources.EMPTY : resources.minus(used);
+    if (!rest.isEmpty) this.followUps.push({ client, agentId, resources: rest, isUnused, planned });
+    if (agent < 0) return true;
+
+    const value = this.stage(resources);
+    if (value < 0) return false;
+
+    this.addStaged(position, client.index, agent, value, isUsual || framework.roles.has(role));
+    if (!used.isEmpty) this.addUse(this.count - 1, this.stage(used));
+    return true;
+  }
+
+  /** Adds all of an open row, or a part of it. */
+  addOpen(position: number, row: number, resources: Resources): void {
+    const { agents, clients, values } = this.openRows.offers;
+    const value = values[row]!.is(resources) ? this.stageOffered(values[row]!) : this.stage(resources);
+    this.addStaged(position, clients[row]!.index, agents[row]!, value, true);
+  }
+
+  /** Adds a return of a staged value by numbers. Only a subscribed client gets a filter. */
+  addStaged(position: number, client: number, agent: number, value: number, isSubscribed: boolean): void {
+    const number = this.count++;
+    if (number === this.clients.length) this.enlarge();
+
+    this.clients[number] = client;
+    this.agents[number] = agent;
+    this.positions[number] = position;
+    this.state.program.stageReturn(client, agent, value, isSubscribed && this.deadlineMs > 0);
+  }
+
+  /** The client of the return with this number keeps a staged value. */
+  addUse(number: number, value: number): void {
+    this.state.program.stageUse(number, value);
+  }
+
+  /** Stages a value, and returns its position; -1 if no agent has one of its names. */
+  stage(resources: Resources): number {
+    if (resources === this.lastValue) return this.valueCount - 1;
+
+    const packed = this.state.ledger.codec.pack(resources);
+    if (packed === null) return -1;
+
+    this.state.program.stageValue(packed, 0);
+    this.lastValue = resources;
+    return this.valueCount++;
+  }
+
+  /** As `stage` for the value of an offer, which need not be unpacked. REQUIRES: this allocator has offered it. */
+  stageOffered(value: OfferedValue): number {
+    if (value.stagedIn === this.serial) return value.stagedAt;
+
+    value.stagedIn = this.serial;
+    if (value.packed?.codec === this.state.ledger.codec) {
+      this.state.program.stageValue(value.packed.numbers, value.offset);
+      this.lastValue = null;
+      value.stagedAt = this.valueCount++;
+    } else {
+      value.stagedAt = this.stage(value.resources);
+    }
+    return value.stagedAt;
+  }
+
+  /** Drops the batch. Returns why it would have been refused so far, if it would. */
+  cancel(): Rejection | null {
+    return this.rejectionIn(this.state.program.release(true));
+  }
+
+  /** Releases all returns, or none and tells why. */
+  finish(): Rejection | null {
+    const { clients, count, state } = this;
+    const output = state.program.release(false);
+    if (output[0] !== ReleaseVerdict.VALID) return this.rejectionIn(output);
+
+    if (this.deadlineMs > 0) {
+      state.filters.record(output, VERDICT_LENGTH, clients, count, this.deadlineMs, state.generation);
+    }
+    for (let number = 0; number < count; number++) state.ledger.noteChange(this.agents[number]!);
+    state.scheduler.touchAgents(this.agents, 0, count);
+
+    if (state.scheduler.ends.size > 0) this.forgetEnds();
+    for (const followUp of this.followUps) this.follow(followUp);
+    return null;
+  }
+
+  private rejectionIn(output: Float64Array): Rejection | null {
+    if (output[0] === ReleaseVerdict.VALID) return null;
+    if (output[0] === ReleaseVerdict.MISFIT) return { failed: 'use', position: output[1]! };
+    return { failed: 'held', position: this.positions[output[1]!]! };
+  }
+
+  /** Whether the client's returns on the agent would include what its gang holds back there, which was never offered. */
+  private takesFromGang(client: Client, agent: number, resources: Resources): boolean {
+    const agentId = this.state.agents.ids[agent]!;
+    const piece = client.gang?.pieces.get(agentId);
+    if (piece === undefined) return false;
+
+    let offered = this.state.ledger.holding(client.index, agent).minus(piece.resources);
+    for (const earlier of this.followUps) {
+      if (earlier.client === client && earlier.agentId === agentId) offered = offered.minus(earlier.resources);
+    }
+    return !offered.contains(resources);
+  }
+
+  /** The planned ends go first: trimming would take others in their place. */
+  private forgetEnds(): void {
+    const { agents, clients, scheduler } = this.state;
+    for (const { client, agentId, resources, planned } of this.followUps) {
+      const agent = planned && agents.get(agentId);
+      if (agent !== undefined) removeEnd(scheduler, agent, client, resources, planned!.endMs);
+    }
+
+    for (let number = 0; number < this.count; number++) {
+      const agent = this.agents[number]!;
+      if (scheduler.ends.has(agent)) trimEnds(scheduler, agents.at(agent), clients.records[this.clients[number]!]!);
+    }
+  }
+
+  private follow({ client, agentId, resources, isUnused, planned }: FollowUp): void {
+    const { state } = this;
+    if (isUnused) wantAgain(state, client, agentId, resources, planned);
+
+    if (client.framework.roles.has(client.role.name)) {
+      if (this.deadlineMs > 0 && state.agents.has(agentId)) state.scheduler.touchClient(client);
+    } else if (state.clients.records[client.index] === client) {
+      untrackClient(state, client);
+    }
+  }
+
+  private enlarge(): void {
+    const length = 2 * this.clients.length;
+    this.clients = grown(Int32Array, this.clients, length);
+    this.agents = grown(Int32Array, this.agents, length);
+    this.positions = grown(Int32Array, this.positions, length);
+  }
+}
+
+function clientIn({ clients, usualClient }: FrameworkRecord, role: string): Client | undefined {
+  return usualClient?.role.name === role ? usualClient : clients.get(role);
+}

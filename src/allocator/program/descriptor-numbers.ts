@@ -1,0 +1,101 @@
+/**
+ * The engine's numbers of descriptors (engine/descriptors.ts). Each size of an indivisible resource has a number of its
+ * own. So has each variant of a resource's details, which offers must keep although the arithmetic ignores them.
+ */
+import type { Descriptor } from '../../resources/descriptor.js';
+import type { Lot } from '../../resources/lot.js';
+import { LotFlag } from '../engine/opcodes.js';
+import type { EngineProgram } from './program.js';
+
+/** The numbers of the names in a descriptor. */
+interface NameNumbers {
+  kindIfKnown(name: string): number | undefined;
+  role(name: string): number;
+}
+
+export interface NumberedDescriptor {
+  readonly number: number;
+  /** The number of the first variant. */
+  readonly identity: number;
+  readonly descriptor: Descriptor;
+  /** The size of an indivisible resource; 0 for others. */
+  readonly sizeMilli: number;
+}
+
+/** So many UTF-16 units of a key fit into one exact number. */
+const UNITS_PER_NUMBER = 3;
+const UNIT_VALUES = 2 ** 16 + 1;
+
+export class DescriptorNumbers {
+  readonly list: NumberedDescriptor[] = [];
+  private readonly byObject = new WeakMap<Descriptor, NumberedDescriptor>();
+  private readonly byDetails = new Map<string, NumberedDescriptor>();
+  private readonly identities = new Map<string, number>();
+
+  constructor(
+    private readonly program: EngineProgram,
+    private readonly names: NameNumbers,
+  ) {}
+
+  /** The entry of a lot, which is sent to the engine if it is new; null if the lot's name has no number. */
+  of(lot: Lot): NumberedDescriptor | null {
+    const { descriptor } = lot;
+    const sizeMilli = descriptor.divisible ? 0 : lot.amountMilli;
+    const known = this.byObject.get(descriptor);
+    if (known?.sizeMilli === sizeMilli) return known;
+
+    const details = JSON.stringify([descriptor.key, sizeMilli, descriptor.reservations, descriptor.disk]);
+    const entry = this.byDetails.get(details) ?? this.define(descriptor, sizeMilli);
+    if (entry === null) return null;
+
+    this.byDetails.set(details, entry);
+    this.byObject.set(descriptor, entry);
+    return entry;
+  }
+
+  private define(descriptor: Descriptor, sizeMilli: number): NumberedDescriptor | null {
+    const kind = this.names.kindIfKnown(descriptor.name);
+    if (kind === undefined) return null;
+
+    const number = this.list.length;
+    const resource = `${descriptor.key}#${sizeMilli}`;
+    const identity = this.identities.get(resource) ?? number;
+    if (identity === number) {
+      const role = descriptor.reservedRole === null ? -1 : this.names.role(descriptor.reservedRole);
+      const key = [...sortKeyOf(descriptor.key), 0, sizeMilli];
+      this.program.defineDescriptor(number, { kind, flags: flagsOf(descriptor), role, unit: sizeMilli || 1, key });
+      this.identities.set(resource, number);
+    } else {
+      this.program.defineVariant(number, identity);
+    }
+
+    const entry = { number, identity, descriptor, sizeMilli };
+    this.list.push(entry);
+    return entry;
+  }
+}
+
+function flagsOf(descriptor: Descriptor): number {
+  let flags = 0;
+  if (descriptor.reservedRole !== null) flags |= LotFlag.RESERVED;
+  if (descriptor.revocable) flags |= LotFlag.REVOCABLE;
+  if (descriptor.shared) flags |= LotFlag.SHARED;
+  if (descriptor.refined) flags |= LotFlag.REFINED;
+  if (!descriptor.divisible) flags |= LotFlag.INDIVISIBLE;
+  if (descriptor.type !== 'SCALAR') flags |= LotFlag.NON_SCALAR;
+  if (descriptor.disk !== null || descriptor.providerId !== null) flags |= LotFlag.SPECIAL;
+  return flags;
+}
+
+/** Positive numbers that compare as the text does, so that an engine keeps lots in the order of `Resources`. */
+function sortKeyOf(text: string): number[] {
+  const key: number[] = [];
+  for (let start = 0; start < text.length; start += UNITS_PER_NUMBER) {
+    let number = 0;
+    for (let at = start; at < start + UNITS_PER_NUMBER; at++) {
+      number = number * UNIT_VALUES + (at < text.length ? text.charCodeAt(at) + 1 : 0);
+    }
+    key.push(number);
+  }
+  return key;
+}

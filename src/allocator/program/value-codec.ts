@@ -1,0 +1,175 @@
+/**
+ * Converts between `Resources` and the packed form that engines use: a length, then lots (engine/packed-lots.ts). A
+ * codec only ever learns numbers, so it can unpack what its engine has written at any later time.
+ */
+import { type Lot, makeLot, scalarLot } from '../../resources/lot.js';
+import { NO_RANGES } from '../../resources/ranges.js';
+import { Resources } from '../../resources/resources.js';
+import { NO_ITEMS, normalizeItems } from '../../resources/sets.js';
+import type { SharedValues } from '../agents/shared-values.js';
+import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
+import type { DescriptorNumbers, NumberedDescriptor } from './descriptor-numbers.js';
+import { Numbering } from './numbering.js';
+
+export class ValueCodec {
+  private readonly items = new Numbering();
+  private packed = new Float64Array(64);
+  /** The value that `packed` has. Equal offers and equal agents come in a row. */
+  private packedValue: Resources | null = null;
+  /** The descriptor that the last value had at each position. The next value usually has the same. */
+  private readonly usual: NumberedDescriptor[] = [];
+  /** The lot that was last unpacked, by descriptor. Values in a row often have the same ports or disk. */
+  private readonly lastLots: (Lot | undefined)[] = [];
+
+  constructor(
+    readonly descriptors: DescriptorNumbers,
+    private readonly shared: SharedValues,
+  ) {}
+
+  /** The number of descriptors and items that have a number. */
+  get size(): number {
+    return this.descriptors.list.length + this.items.size;
+  }
+
+  /** The packed value, from position 0 on and valid until the next call; null if one of its names has no number. */
+  pack(resources: Resources): Float64Array | null {
+    if (resources === this.packedValue) return this.packed;
+    this.packedValue = null;
+
+    const { lots } = resources;
+    let end = 1;
+    for (let at = 0; at < lots.length; at++) {
+      const entry = this.descriptorAt(at, lots[at]!);
+      if (entry === null) return null;
+      end = this.packLot(entry.number, lots[at]!, end);
+    }
+
+    this.packed[0] = end - 1;
+    this.packedValue = resources;
+    return this.packed;
+  }
+
+  /** The value that begins at this position. */
+  unpack(numbers: Float64Array, at: number): Resources {
+    const end = valueEnd(numbers, at);
+    let count = 0;
+    for (let lot = at + 1; lot < end; lot = lotEnd(numbers, lot)) count++;
+
+    const lots = new Array<Lot>(count);
+    for (let lot = at + 1, i = 0; lot < end; lot = lotEnd(numbers, lot)) lots[i++] = this.lotAt(numbers, lot);
+    return this.shared.of(Resources.ofNormal(lots));
+  }
+
+  /** Whether the value at this position contains these resources. */
+  contains(numbers: Float64Array, at: number, resources: Resources): boolean {
+    const end = valueEnd(numbers, at);
+    let own = at + 1;
+    this.packedValue = null;
+
+    for (const lot of resources.lots) {
+      while (own < end && !this.isSameResource(numbers[own]!, lot)) own = lotEnd(numbers, own);
+      if (own === end) return false;
+
+      this.packLot(0, lot, 0);
+      if (!containsLot(numbers, own, this.packed, 0)) return false;
+    }
+    return true;
+  }
+
+  private isSameResource(number: number, lot: Lot): boolean {
+    const { descriptor, sizeMilli } = this.descriptors.list[number]!;
+    return descriptor.key === lot.descriptor.key && (descriptor.divisible || sizeMilli === lot.amountMilli);
+  }
+
+  private descriptorAt(position: number, lot: Lot): NumberedDescriptor | null {
+    const usual = this.usual[position];
+    if (usual?.descriptor === lot.descriptor && usual.sizeMilli === 0) return usual;
+
+    const entry = this.descriptors.of(lot);
+    if (entry !== null) this.usual[position] = entry;
+    return entry;
+  }
+
+  /** Writes a lot to `packed`, and returns its end. */
+  private packLot(number: number, lot: Lot, at: number): number {
+    const { type, divisible } = lot.descriptor;
+    const ranges = type === 'SET' ? this.rangesOf(lot.items) : lot.ranges;
+    const end = at + LOT_HEAD + (type === 'SCALAR' ? 0 : ranges.length);
+    if (end > this.packed.length) this.enlarge(end);
+
+    const { packed } = this;
+    packed[at] = number;
+    if (type === 'SCALAR') {
+      packed[at + 1] = divisible ? lot.amountMilli : lot.copies;
+      return end;
+    }
+
+    packed[at + 1] = -ranges.length;
+    for (let i = 0; i < ranges.length; i++) packed[at + LOT_HEAD + i] = ranges[i]!;
+    return end;
+  }
+
+  private enlarge(length: number): void {
+    const larger = new Float64Array(2 * length);
+    larger.set(this.packed);
+    this.packed = larger;
+  }
+
+  private lotAt(numbers: Float64Array, at: number): Lot {
+    const number = numbers[at]! | 0;
+    const last = this.lastLots[number];
+    return last !== undefined && isPacked(last, numbers, at)
+      ? last
+      : (this.lastLots[number] = this.unpackLot(numbers, at));
+  }
+
+  private unpackLot(numbers: Float64Array, lot: number): Lot {
+    const { descriptor, sizeMilli } = this.descriptors.list[numbers[lot]!]!;
+    const amount = asInteger(numbers[lot + 1]!);
+    if (amount > 0) return sizeMilli === 0 ? scalarLot(descriptor, amount) : scalarLot(descriptor, sizeMilli, amount);
+
+    const ranges = new Array<number>(-amount);
+    for (let i = 0; i < ranges.length; i++) ranges[i] = asInteger(numbers[lot + LOT_HEAD + i]!);
+    if (descriptor.type === 'RANGES') return makeLot(descriptor, 0, ranges, NO_ITEMS, 1);
+    return makeLot(descriptor, 0, NO_RANGES, this.itemsOf(ranges), 1);
+  }
+
+  /** A set as ranges of its items' numbers, so that engines treat sets like ranges. */
+  private rangesOf(items: readonly string[]): number[] {
+    const ranges: number[] = [];
+    for (const number of items.map((item) => this.items.of(item)).sort((a, b) => a - b)) {
+      if (ranges.at(-1) === number - 1) ranges[ranges.length - 1] = number;
+      else ranges.push(number, number);
+    }
+    return ranges;
+  }
+
+  private itemsOf(ranges: readonly number[]): readonly string[] {
+    const items: string[] = [];
+    for (let i = 0; i < ranges.length; i += 2) {
+      for (let number = ranges[i]!; number <= ranges[i + 1]!; number++) items.push(this.items.names[number]!);
+    }
+    return normalizeItems(items);
+  }
+}
+
+/** Whether a packed lot of the same descriptor has the amount or the ranges of this one. Never for a set. */
+function isPacked({ descriptor, amountMilli, copies, ranges }: Lot, numbers: Float64Array, at: number): boolean {
+  const amount = numbers[at + 1]!;
+  if (amount > 0) return amount === (descriptor.divisible ? amountMilli : copies);
+  if (ranges.length !== -amount) return false;
+
+  for (let i = 0; i < ranges.length; i++) if (ranges[i] !== numbers[at + LOT_HEAD + i]) return false;
+  return true;
+}
+
+/** The position after the packed value that begins at `at`. */
+export function valueEnd(numbers: Float64Array, at: number): number {
+  return at + 1 + (numbers[at]! | 0);
+}
+
+/** The same number in V8's form for small integers, if it is one. A double in a lot would be an object of its own. */
+function asInteger(number: number): number {
+  const small = number | 0;
+  return small === number ? small : number;
+}
