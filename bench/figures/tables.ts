@@ -35,6 +35,7 @@ export function stepsIn(runs: Runs): string[] {
 /** By the names of the cases of `cluster-in-use`. */
 const IN_USE_TITLES: Readonly<Record<string, string>> = {
   ports: 'tasks of 500 sizes with ports',
+  'ports-rows': 'the same through the batch interface',
   sizes: 'tasks of 500 sizes',
   equal: 'equal tasks',
   idle: 'no tasks',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
+import { CALLS } from '../../src/sim/in-use/calls.js';
 import { playInUse, totalMs } from '../../src/sim/in-use/play.js';
 import { TASK_KINDS } from '../../src/sim/in-use/workload.js';
 import { ENGINES } from '../allocator/engines.js';
@@ -21,11 +22,13 @@ function runUntimed(step) {
   return 0;
 }
 
-for (const { name, factory } of ENGINES) {
-  test(`a cluster in use gets the offers of 0.5.0 from the ${name} engine`, () => {
+const WAYS = ENGINES.flatMap((engine) => Object.keys(CALLS).map((calls) => ({ ...engine, calls })));
+
+for (const { name, factory, calls } of WAYS) {
+  test(`a cluster in use gets the offers of 0.5.0 from the ${name} engine, as ${calls}`, () => {
     for (const tasks of TASK_KINDS) {
       const allocator = new HierarchicalAllocator({ engine: factory });
-      const { runningTasks, digest } = playInUse(allocator, { ...SIZE, tasks }, runUntimed);
+      const { runningTasks, digest } = playInUse(allocator, { ...SIZE, tasks }, runUntimed, calls);
       allocator.close();
 
       assert.deepEqual({ runningTasks, digest }, RELEASED[tasks], tasks);

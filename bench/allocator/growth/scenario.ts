@@ -2,7 +2,7 @@
 import { DEFAULT_SEED } from '../../../src/sim/in-use/workload.js';
 import { addAndRun, type ClusterSize, playRound, prepareCluster, reportRows } from '../../harness/batches.js';
 import { allocatorContenders } from '../../harness/contenders.js';
-import { IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
+import { IN_USE_METRICS, timeBothWays } from '../../harness/in-use.js';
 import { type Case, ENGINES, ms, problem } from '../../harness/problem.js';
 
 /** The most agents that are also played in use, unless the `input` of a case names another number. */
@@ -51,6 +51,6 @@ export default problem<ClusterSize>({
     if (size.agents > Number(maxAgentsInUse)) return;
 
     const workload = { ...size, tasks: 'ports', seed: DEFAULT_SEED } as const;
-    run.lastSteps = () => timeInUse(run, make(), workload);
+    run.lastSteps = () => timeBothWays(run, make, workload);
   }),
 });

@@ -14,7 +14,7 @@ import { engineSorter } from '../full-sort/subject.js';
 import { addAndRun, type ClusterSize, playRound, prepareCluster, reportRows } from '../../harness/batches.js';
 import { agentId, createEach, FOREVER, INTERVAL_MS, recoverAll } from '../../harness/cluster.js';
 import { engineFactory } from '../../harness/contenders.js';
-import { IN_USE_MAIN_STEPS, IN_USE_METRICS, timeInUse } from '../../harness/in-use.js';
+import { IN_USE_MAIN_STEPS, IN_USE_METRICS, timeBothWays } from '../../harness/in-use.js';
 import { type Benchmark, type ContenderName, ms, ns, problem, us } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 
@@ -135,8 +135,9 @@ function on(contender: ContenderName): Benchmark<ClusterSize> {
     timeArithmetic(run, contender);
     timeCycles(run, contender, size);
     timeSmallCycles(run, contender, size.agents);
-    run.lastSteps = () =>
-      timeInUse(run, new HierarchicalAllocator({ engine: engineFactory(contender) }), tenthOf(size));
+
+    const make = (): HierarchicalAllocator => new HierarchicalAllocator({ engine: engineFactory(contender) });
+    run.lastSteps = () => timeBothWays(run, make, tenthOf(size));
   };
 }
 
@@ -151,6 +152,7 @@ export default problem<ClusterSize>({
   metrics: {
     'round in use': { ...IN_USE_METRICS['round in use'], group: 'a cluster in use, a tenth as large' },
     'longest cycle': IN_USE_METRICS['longest cycle'],
+    'in use with rows': IN_USE_METRICS['in use with rows'],
     'add clients': { ...us('add and activate all clients'), group: 'sorter' },
     'sort all clients': us('sort after the share of every client changed, listing names'),
     'sort after a change': us('allocate to one client and sort, listing numbers'),

@@ -1,8 +1,7 @@
 /** Plays and times the rounds of a cluster in use. A round is a cycle, the answers to its offers, and the ends of tasks. */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
-import type { HeldResources } from '../../allocator/model.js';
-import { callsWithObjects, type Timed } from './calls.js';
-import { type InUseOptions, InUseWorkload } from './workload.js';
+import { CALLS, type CallsName, type Timed } from './calls.js';
+import { type InUseOptions, InUseWorkload, type RoundOffers } from './workload.js';
 
 const ROUNDS = 70;
 /** These rounds fill the cluster, and V8 compiles the code. */
@@ -29,15 +28,16 @@ export function totalMs({ cycleMs, answersMs, endsMs }: RoundTimes): number {
 }
 
 /** FNV-1a over numbers. It makes no texts, whose collection would fall into the timed calls. */
-function withOffers(digest: number, offers: readonly HeldResources[]): number {
+function withOffers(digest: number, offers: RoundOffers): number {
   let hash = digest;
   const add = (value: number): void => void (hash = Math.imul(hash ^ value, 0x01000193));
 
-  for (const { resources } of offers) add(resources.lots.length);
-  for (const { frameworkId, agentId, resources } of offers) {
-    add(Number(frameworkId.slice(1)));
-    add(Number(agentId.slice(1)));
-    for (const { amountMilli, ranges } of resources.lots) {
+  const lotsByRow = Array.from({ length: offers.count }, (_, row) => offers.resources(row).lots);
+  for (const lots of lotsByRow) add(lots.length);
+  for (const [row, lots] of lotsByRow.entries()) {
+    add(Number(offers.frameworkId(row).slice(1)));
+    add(Number(offers.agentId(row).slice(1)));
+    for (const { amountMilli, ranges } of lots) {
       add(amountMilli);
       for (const bound of ranges) add(bound);
     }
@@ -50,12 +50,13 @@ export function playInUse(
   allocator: HierarchicalAllocator,
   options: InUseOptions,
   durationMsOf: (step: () => void) => number,
+  callsName: CallsName = 'objects',
 ): InUseResult {
   const workload = new InUseWorkload(options);
   for (const framework of workload.frameworks()) allocator.addFramework(framework);
   for (const agent of workload.agents()) allocator.addAgent(agent);
 
-  const calls = callsWithObjects(allocator);
+  const calls = CALLS[callsName](allocator);
   const rounds: RoundTimes[] = [];
   let digest = 0;
   for (let round = 0; round < ROUNDS; round++) {
@@ -70,12 +71,13 @@ export function playInUse(
       };
 
     const offers = calls.cycle(round * ROUND_INTERVAL_MS, timedAs('cycleMs'));
-    digest = withOffers(digest, offers);
-
-    const launched = offers.map((offer) => workload.launch(round, offer));
+    const launched = Array.from({ length: offers.count }, (_, row) => workload.launch(round, offers, row));
     calls.answer(launched, timedAs('answersMs'));
     calls.end(workload.takeEnded(round), timedAs('endsMs'));
     rounds.push(times);
+
+    // The offers are unpacked only now, so that this does not help the timed calls.
+    digest = withOffers(digest, offers);
   }
 
   const measured = rounds.slice(WARM_UP_ROUNDS);

@@ -5,9 +5,9 @@
  * While the cluster fills, each offer gets a task. Later a quarter of them does. A task runs for 1 to 80 rounds, and the
  * rest of its offer is declined.
  */
-import type { AgentOptions, Filters, FrameworkOptions, HeldResources } from '../../allocator/model.js';
+import type { AgentOptions, Filters, FrameworkOptions, HeldResources, OfferRows } from '../../allocator/model.js';
 import { parseResources } from '../../resources/parse-text.js';
-import type { Resources } from '../../resources/resources.js';
+import { Resources } from '../../resources/resources.js';
 
 /**
  * - `idle`: no task is launched, as in Mesos' benchmarks.
@@ -33,14 +33,26 @@ const LONGEST_TASK_ROUNDS = 80;
 const FIRST_PORT = 31_000;
 const PORTS = 1001;
 
-/** `size` and `port` are shared with other tasks, so that the workload itself needs little memory. */
+export const NO_PORT = -1;
+
+/** The offers of a round. Only the digest reads `resources`. */
+export type RoundOffers = Pick<OfferRows, 'count' | 'frameworkId' | 'agentId' | 'role' | 'contains' | 'resources'>;
+
+/** `size` is shared with other tasks, so that the workload itself needs little memory. */
 export interface Task extends Omit<HeldResources, 'resources'> {
   readonly size: Resources;
-  readonly port: Resources | null;
+  readonly port: number;
+}
+
+const knownPorts = new Map<number, Resources>([[NO_PORT, Resources.EMPTY]]);
+
+export function portResources(port: number): Resources {
+  if (!knownPorts.has(port)) knownPorts.set(port, parseResources(`ports:[${port}-${port}]`));
+  return knownPorts.get(port)!;
 }
 
 export function resourcesOf({ size, port }: Task): Resources {
-  return port === null ? size : size.plus(port);
+  return size.plus(portResources(port));
 }
 
 /** The workload with ports on a tenth of a cluster, for commands that must end soon: it has 70 rounds. */
@@ -53,7 +65,6 @@ export class InUseWorkload {
   private randomState: number;
   private readonly isMixed: boolean;
   private readonly sizes: readonly Resources[];
-  private readonly ports: readonly Resources[];
   /** The running tasks, by the round in which they end. */
   private readonly ends: Task[][] = [];
 
@@ -63,7 +74,6 @@ export class InUseWorkload {
     this.sizes = this.isMixed
       ? Array.from({ length: 500 }, () => this.randomSize())
       : [parseResources('cpus:2;mem:4096;disk:2500')];
-    this.ports = Array.from({ length: PORTS }, (_, i) => parseResources(`ports:[${FIRST_PORT + i}-${FIRST_PORT + i}]`));
   }
 
   /** They are in 100 teams of 10 organizations. Ids are a letter and a number. */
@@ -83,15 +93,21 @@ export class InUseWorkload {
   }
 
   /** The task that is launched on an offer; null if the whole offer is declined. */
-  launch(round: number, { frameworkId, agentId, role, resources }: HeldResources): Task | null {
+  launch(round: number, offers: RoundOffers, row: number): Task | null {
     const { tasks } = this.options;
     if (tasks === 'idle' || (round > LAST_FILLING_ROUND && this.below(4) !== 0)) return null;
 
     const size = this.sizes[this.below(this.sizes.length)]!;
-    const port = tasks === 'ports' ? this.ports[this.below(PORTS)]! : null;
-    if (!resources.contains(size) || (port !== null && !resources.contains(port))) return null;
+    const port = tasks === 'ports' ? FIRST_PORT + this.below(PORTS) : NO_PORT;
+    if (!offers.contains(row, size, port)) return null;
 
-    const task = { frameworkId, agentId, role, size, port };
+    const task = {
+      frameworkId: offers.frameworkId(row),
+      agentId: offers.agentId(row),
+      role: offers.role(row),
+      size,
+      port,
+    };
     (this.ends[round + 1 + this.below(LONGEST_TASK_ROUNDS)] ??= []).push(task);
     this.runningTasks++;
     return task;

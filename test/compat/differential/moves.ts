@@ -1,6 +1,7 @@
 /** All moves with their frequencies: those of the allocator's model, queries, copies and invalid calls. */
 import type { Decisions } from '../../allocator/model/decisions.js';
 import { anyStep, callsOf } from '../../allocator/model/steps.js';
+import * as batch from './batch-rounds.js';
 import * as master from './master-calls.js';
 import * as inUse from './rounds.js';
 import type { Move } from './scene.js';
@@ -67,6 +68,8 @@ type Moves = readonly (readonly [weight: number, move: Move])[];
 const BASIC: Moves = [
   [40, ofModel],
   [8, inUse.rounds],
+  [5, batch.batchRound],
+  [3, batch.releaseTasks],
   [3, inUse.answerLate],
   [3, inUse.endTasks],
   [2, inUse.readOldTable],
@@ -76,7 +79,9 @@ const BASIC: Moves = [
 ];
 
 const IN_USE: Moves = [
-  [25, inUse.rounds],
+  [18, inUse.rounds],
+  [10, batch.batchRound],
+  [5, batch.releaseTasks],
   [3, inUse.addAgents],
   [2, inUse.addFrameworks],
   [2, inUse.updateAgents],

@@ -10,7 +10,7 @@ import { type Call, call, Own } from './side.js';
 const LAST = Number.MAX_SAFE_INTEGER;
 const MAX_AGENTS = 70;
 
-const FILTERS = [null, null, {}, ...[0, 0, 0.5, 1, 2, 7, 600].map((refuseSeconds) => ({ refuseSeconds }))];
+export const FILTERS = [null, null, {}, ...[0, 0, 0.5, 1, 2, 7, 600].map((refuseSeconds) => ({ refuseSeconds }))];
 
 /** The ranges of agents. The last is too wide to be counted in thousandths. */
 const RANGES: readonly (readonly (readonly [number, number])[])[] = [
@@ -57,7 +57,7 @@ function fewOf(decide: Decisions, lot: Lot): Resources {
   return Resources.of(singles);
 }
 
-function anyTask(decide: Decisions, offered: Resources): Resources {
+export function anyTask(decide: Decisions, offered: Resources): Resources {
   const lots = decide.some(offered.lots, 0.85).flatMap((lot) => {
     const { descriptor } = lot;
     if (descriptor.type === 'RANGES') return fewOf(decide, lot).lots;

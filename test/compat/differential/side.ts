@@ -7,10 +7,11 @@ import type { OpenOffers } from '../../../src/allocator/scheduler/pass/open-offe
 import type { AllocatorSnapshot } from '../../../src/allocator/snapshot/snapshot-format.js';
 import { MeteError } from '../../../src/base/errors.js';
 import type { PlainOptions } from '../../allocator/model/options.js';
-import type { Build } from './builds.js';
+import { BatchCalls } from './batch-calls.js';
+import { type Build, CURRENT } from './builds.js';
 import { linesOf, textOf } from './text.js';
 
-/** `method` is a path in the allocator, as `steering.skip`, or names a method of `Side`, as `side.fork`. */
+/** `method` is a path in the allocator, as `steering.skip`, or a method of `Side` or `BatchCalls`, as `side.fork`. */
 export interface Call {
   readonly method: string;
   readonly args: readonly unknown[];
@@ -45,7 +46,7 @@ export const RUNS = ['run', 'allocate', 'runRows', 'allocateRows', 'side.steered
 /** The beginning of the line for an exception other than a MeteError. */
 export const CRASH = 'crashes with ';
 
-type Part = 'side' | 'steering' | 'optimistic' | 'queue' | 'preemption';
+type Part = 'side' | 'batch' | 'steering' | 'optimistic' | 'queue' | 'preemption';
 
 type Methods = Record<string, (...args: readonly unknown[]) => unknown>;
 
@@ -160,8 +161,13 @@ export class Side {
 
   private invoke({ method, args }: Call): unknown {
     const [name, part] = method.split('.').reverse() as [string, Part?];
-    const target = part === undefined ? this.allocator : part === 'side' ? this : this.allocator[part];
-    return (target as unknown as Methods)[name]!(...args);
+    return (this.targetOf(part) as Methods)[name]!(...args);
+  }
+
+  private targetOf(part: Part | undefined): object {
+    if (part === 'side') return this;
+    if (part === 'batch') return new BatchCalls(this.build, this.allocator, this.build !== CURRENT);
+    return part === undefined ? this.allocator : this.allocator[part];
   }
 
   /** Rows are read only by a later call: a table that makes its values on demand must still have them then. */
