@@ -65,13 +65,17 @@ export class BatchCalls {
       if (!this.isRelease) return this.allocator.releaseTasks(tasks);
 
       const { frameworkIds, agentIds, roles } = tasks;
-      const all = resourcesOf(this.build, tasks);
-      const recoverAll = (allocator: HierarchicalAllocator): void =>
-        all.forEach((resources, i) => allocator.recoverResources(frameworkIds[i]!, agentIds[i]!, roles[i]!, resources));
+      const ended = resourcesOf(this.build, tasks).map((resources, i) => {
+        return { frameworkId: frameworkIds[i]!, agentId: agentIds[i]!, role: roles[i]!, resources };
+      });
 
-      // All or none: an error is thrown by the copy.
-      recoverAll(this.allocator.fork());
-      recoverAll(this.allocator);
+      // All or none: `recoverOffers` checks the tasks in their order, and changes nothing because of the last item.
+      const [outcome] = outcomeOf(() => this.allocator.recoverOffers([...ended, null as never]));
+      if (outcome!.endsWith('NOT_HELD')) reject('NOT_HELD');
+
+      for (const { frameworkId, agentId, role, resources } of ended) {
+        this.allocator.recoverResources(frameworkId, agentId, role, resources);
+      }
     });
   }
 }
