@@ -54,9 +54,10 @@ export function parseMasters(given: Masters): MasterLocator {
 }
 
 /** How long a client waits for its first master by default. With several masters, that covers an election. */
-export function defaultConnectMs(masters: Masters): number {
-  const place = parseMasters(masters);
+export function defaultConnectMs(masters: Masters | { readonly type: 'virtual' }): number {
+  if (typeof masters === 'object' && 'type' in masters && masters.type === 'virtual') return CONNECT_MS;
 
+  const place = parseMasters(masters);
   return place.type === 'election' || place.addresses.length > 1 ? 3 * SESSION_MS : CONNECT_MS;
 }
 
