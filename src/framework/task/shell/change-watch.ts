@@ -1,5 +1,6 @@
 /** Says at once whether any of many inodes has changed. `fs.watch` cannot: its events wait for the event loop. */
-import { close, readSync } from 'node:fs';
+import { close, readFileSync, readSync } from 'node:fs';
+import { orElse } from '../../../base/or-else.js';
 import { nativeFiles, packPaths } from '../../../containers/folders/native-files.js';
 
 /** The types of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. Others, such as NFS, may change without an event. */
@@ -10,6 +11,18 @@ export const WATCHABLE: readonly number[] = [
 const AT_FDCWD = -100;
 const events = Buffer.alloc(8192);
 
+/** The part of the user's quotas of inotify that this process may take. The program and editors need the rest. */
+const INOTIFY_SHARE = 1 / 10;
+/** The numbers of watches of the open instances. */
+const inotifyWatches = new Map<ChangeWatch, number>();
+
+/** A user namespace may have a lower limit than the machine. */
+function inotifyShareOf(kind: 'watches' | 'instances'): number {
+  const files = [`/proc/sys/fs/inotify/max_user_${kind}`, `/proc/sys/user/max_inotify_${kind}`];
+  const limits = files.flatMap((file) => orElse(() => [Number(readFileSync(file, 'utf8'))], []));
+  return limits.length === 0 ? 0 : Math.min(...limits) * INOTIFY_SHARE;
+}
+
 export class ChangeWatch {
   private constructor(private readonly descriptor: number) {}
 
@@ -18,10 +31,17 @@ export class ChangeWatch {
     return ChangeWatch.withFanotify(paths) ?? ChangeWatch.withInotify(paths);
   }
 
-  /** Containers and old kernels allow only this. It comes second, because editors need the user's quota of watches. */
+  /** Containers and old kernels allow only this. It comes second, because it takes from the user's quotas. */
   private static withInotify(paths: readonly string[]): ChangeWatch | null {
+    const watches = [...inotifyWatches.values()].reduce((sum, count) => sum + count, paths.length);
+    if (watches > inotifyShareOf('watches') || inotifyWatches.size + 1 > inotifyShareOf('instances')) return null;
+
     const descriptor = nativeFiles().openInotify?.(packPaths(paths), paths.length) ?? -1;
-    return descriptor < 0 ? null : new ChangeWatch(descriptor);
+    if (descriptor < 0) return null;
+
+    const watch = new ChangeWatch(descriptor);
+    inotifyWatches.set(watch, paths.length);
+    return watch;
   }
 
   private static withFanotify(paths: readonly string[]): ChangeWatch | null {
@@ -48,6 +68,7 @@ export class ChangeWatch {
   }
 
   close(): void {
+    inotifyWatches.delete(this);
     // The kernel takes milliseconds to free a watch.
     close(this.descriptor, () => undefined);
   }
