@@ -13,6 +13,9 @@ export const JOBS_REMOTE = 'jobs of this master';
 /** The variable with the token by which the driver of a module authenticates as the principal of its job. */
 export const DRIVER_TOKEN_VARIABLE = 'METE_DRIVER_TOKEN';
 
+/** The time zone of the program that has sent code. Agents from 0.6.0 on make it TZ, unless that is set. */
+export const CALLER_ZONE_VARIABLE = 'METE_CALLER_TZ';
+
 const USER_LABEL = 'mete.user';
 
 export function labelsOfUsers(users: Iterable<string>): NonNullable<FrameworkInfo['labels']> {

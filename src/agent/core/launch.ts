@@ -3,6 +3,7 @@
  * agent.
  */
 import { withFields } from '../../base/with-fields.js';
+import { CALLER_ZONE_VARIABLE } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
@@ -179,7 +180,12 @@ function executorEnvironment(
     environment['MESOS_RECOVERY_TIMEOUT'] = durationText(config.recoveryTimeoutMs);
     environment['MESOS_SUBSCRIPTION_BACKOFF_MAX'] = durationText(config.executorReregistrationTimeoutMs);
   }
-  const own = executor.generated ? [] : (info.command?.environment?.variables ?? []);
+
+  const variables = info.command?.environment?.variables ?? [];
+  const zone = variables.find(({ name }) => name === CALLER_ZONE_VARIABLE)?.value;
+  if (zone !== undefined) environment['TZ'] ??= zone;
+
+  const own = executor.generated ? [] : variables;
   // The driver adds secrets.
   for (const { name, value, secret } of own) if (secret === undefined) environment[name] = value ?? '';
   return Object.assign(environment, executorDeviceVariables(state, executor));

@@ -251,6 +251,20 @@ test('[C40] an executor has all MESOS_* variables and those of its command', () 
   });
 });
 
+test("an executor has its caller's time zone, unless the agent's flag or its command names one", () => {
+  const zoneOf = (executorEnvironment: Record<string, string>, own: { name: string; value: string }[]) => {
+    const agent = Harness.registered({ executorEnvironment });
+    const variables = [...own, { name: 'METE_CALLER_TZ', value: 'Asia/Tokyo' }];
+    agent.run(
+      task('t1', { executor: executorInfo('e1', { command: { value: './run', environment: { variables } } }) }),
+    );
+    return launched(agent.take()).environment['TZ'];
+  };
+
+  const zones = [zoneOf({}, []), zoneOf({ TZ: 'UTC' }, []), zoneOf({ TZ: 'UTC' }, [{ name: 'TZ', value: 'CET' }])];
+  assert.deepEqual(zones, ['Asia/Tokyo', 'UTC', 'CET']);
+});
+
 test('variables of a command task are not passed to its generated executor', () => {
   const variables = [
     { name: 'NODE_OPTIONS', value: '--require ./x.js' },
