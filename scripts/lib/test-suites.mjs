@@ -70,6 +70,7 @@ export const SERVERS = [
   'e2e/file-store',
   'e2e/full-agent-disk',
   'e2e/parse-limits',
+  'e2e/program-results',
   'e2e/ranges',
   'e2e/reload',
   'e2e/sent-folders',

@@ -47,6 +47,12 @@ const PACKAGES: Record<string, readonly [version: string, imports: string, work:
     return map.originalPositionFor({ line: 1, column: 0 });`,
   ],
   prettier: ['3.10.3', "import { format } from 'prettier';", "return format('a{b:c}', { parser: 'css' });"],
+  'prettier-plugin-sort-json': [
+    '4.3.0',
+    "import { format } from 'prettier';",
+    `const plugins = [['prettier', 'plugin', 'sort', 'json'].join('-')];
+    return format('{"b":1,"a":2}', { parser: 'json', plugins });`,
+  ],
   'uglify-js': ['3.19.3', "import uglify from 'uglify-js';", "return uglify.minify('var a = 1 + 2;').code;"],
   stylus: ['0.64.0', "import stylus from 'stylus';", "return stylus.render('a\\n  color: darken(#fff, 50%)');"],
   'i18n-iso-countries': [

@@ -1,13 +1,15 @@
 /** When the files of calls are packed again, and the folder of this machine for which their sandbox stands. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { nativeFiles } from '../../src/containers/folders/native-files.js';
+import { ChangeWatch } from '../../src/framework/task/shell/change-watch.js';
 import { partsOf } from '../../src/framework/task/shell/content-parts.js';
-import { CallFiles, originOf, sentFiles } from '../../src/library/calls/call-files.js';
+import { originOf } from '../../src/framework/modules/shell/sent-files.js';
+import { CallFiles, sentFiles } from '../../src/library/calls/call-files.js';
 import { temporaryFolder } from '../jobs/shell/store/stores.js';
 import fc from '../property.js';
 import { until } from '../wait.js';
@@ -141,6 +143,19 @@ test('without fanotify, as in a container, inotify reports the edits', { skip },
 
   await playEdits(t);
   assert.ok(opened.mock.calls.some(({ result }) => result! >= 0));
+});
+
+test('the watches of inotify stay within a tenth of the quota of the user', { skip }, (t) => {
+  const calls = nativeFiles() as Required<ReturnType<typeof nativeFiles>>;
+  t.mock.method(calls, 'openWatch', () => -1);
+  const quota = Number(readFileSync('/proc/sys/fs/inotify/max_user_watches', 'utf8'));
+  const paths = Array<string>(Math.ceil(quota * 0.06)).fill(temporaryFolder(t));
+
+  const first = ChangeWatch.open(paths);
+  assert.deepEqual([first !== null, ChangeWatch.open(paths)], [true, null]);
+
+  first!.close();
+  ChangeWatch.open(paths)!.close();
 });
 
 test('a call is rejected if a large file changes before it is packed', async (t) => {

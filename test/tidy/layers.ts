@@ -119,7 +119,14 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'framework/driver/shell',
     1,
-    { esbuild: '', tinyglobby: 'input-paths', msgpackr: '', ignore: 'ignore-rules', typescript: 'decorator-metadata' },
+    {
+      esbuild: '',
+      tinyglobby: 'input-paths',
+      msgpackr: '',
+      ignore: 'ignore-rules',
+      typescript: 'decorator-metadata',
+      acorn: 'function-marks',
+    },
     { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),
 

@@ -2,7 +2,6 @@
 import { cached } from '../../base/cached.js';
 import type { LogFunction } from '../../base/core.js';
 import { AsyncResource } from 'node:async_hooks';
-import { resolve } from 'node:path';
 import { Interface } from 'node:readline';
 import { invalid, MeteError } from '../../base/errors.js';
 import { startTimer } from '../../base/long-timer.js';
@@ -11,12 +10,14 @@ import { noMasterError } from '../../framework/task/shell/execute-errors.js';
 import type { SharedFiles } from '../../framework/task/shell/file-server.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
-import { originOf } from './call-files.js';
+import type { SharedEntries } from './call-files.js';
 import { checkNames } from '../check-options.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
 import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from '../on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
+import { withConditions, withZone } from '../../framework/modules/shell/program-settings.js';
+import { sourcesOf } from '../../framework/modules/shell/sent-files.js';
 import { placeVariables, type Sources } from '../../framework/modules/worker/sent-places.js';
 import { RoleClient, type RoleHost } from './leases/role-client.js';
 import { closed, warnOnce } from './leases/role-framework.js';
@@ -37,7 +38,9 @@ export interface CallHost extends RoleHost {
   /** Makes a function available to agents. */
   codeOf(call: RemoteFunction): Promise<CallCode>;
   /** Makes files available to agents; absent: functions run in this process, where they have them. */
-  share?(paths: readonly string[]): Promise<SharedFiles>;
+  share?(paths: readonly string[]): Promise<SharedEntries>;
+  /** The time zone for agents; absent: functions run in this process. */
+  zone?(): string | undefined;
 }
 
 /** The files must be released after the last call. */
@@ -47,25 +50,25 @@ function releaseFiles(prepared: Promise<Prepared> | undefined): void {
   prepared?.then(([, , files]) => files?.release()).catch(() => undefined);
 }
 
-function withUris({ template }: Shape, more: SharedFiles['uris']): Shape {
-  const whole = { ...template, uris: [...(template.uris ?? []), ...more] };
+function withUris({ template }: Shape, more: SharedFiles['uris'], env: Readonly<Record<string, string>>): Shape {
+  const whole = { ...template, env, uris: [...(template.uris ?? []), ...more] };
   return { key: JSON.stringify(whole), template: whole };
 }
 
 /** By the URIs of packages. Each call of a function with packages needs its shape. */
 const variantsOf = cached((_shape: Shape) => new Map<CallCode['uris'], Shape>());
 
-function withPackages(shape: Shape, { uris }: CallCode): Shape {
-  if (uris.length === 0) return shape;
+function withPackages(shape: Shape, { uris, packages }: CallCode): Shape {
+  if (uris.length + packages.imports.length === 0) return shape;
 
   const variants = variantsOf(shape);
-  if (!variants.has(uris)) variants.set(uris, withUris(shape, uris));
+  if (!variants.has(uris)) variants.set(uris, withUris(shape, uris, withConditions(shape.template.env)));
   return variants.get(uris)!;
 }
 
-function withFiles({ shape: { key, template }, code }: CallSpec, { uris }: SharedFiles, sources: Sources): Shape {
-  const env = { ...template.env, ...placeVariables(sources, code.packages) };
-  return withUris({ key, template: { ...template, env } }, uris);
+function withFiles(spec: CallSpec, { uris, entries }: SharedEntries, sources: Sources): CallSpec {
+  const env = { ...spec.shape.template.env, ...placeVariables(sources, spec.code.packages) };
+  return { ...spec, shape: withUris(spec.shape, uris, env), files: { ...sources, entries } };
 }
 
 function count(field: string, value: number, least: number): number {
@@ -217,10 +220,12 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
 
   private shapeOf(options: CallOptions): Shape {
     const given = Object.fromEntries(Object.entries(options).filter(([name]) => SHAPE_OPTIONS.has(name)));
-    const text = JSON.stringify(given);
+    const zone = this.host.zone?.();
+    const text = JSON.stringify([given, zone]);
     const known = this.shapes.get(text);
     if (known !== undefined) return known;
-    const key = JSON.stringify(templateOf(given, this.options.role));
+    const template = templateOf(given, this.options.role);
+    const key = JSON.stringify(zone === undefined ? template : { ...template, env: withZone(template.env, zone) });
     // A copy: the caller may change its options.
     const shape = { key, template: JSON.parse(key) as Shape['template'] };
     if (this.shapes.size === MAX_SHAPES) this.shapes.clear();
@@ -242,12 +247,12 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   ): Promise<Prepared> {
     this.checkOpen();
     checkPaths(paths);
-    const sources = { directory: originOf(paths), paths: paths.map((path) => resolve(path)) };
+    const sources = sourcesOf(paths);
     const sharing = paths.length === 0 ? undefined : this.host.share?.(paths);
 
     try {
       const [[client, spec], files] = await Promise.all([this.prepareCode(call, options), sharing]);
-      return [client, files === undefined ? spec : { ...spec, shape: withFiles(spec, files, sources) }, files];
+      return [client, files === undefined ? spec : withFiles(spec, files, sources), files];
     } catch (error) {
       sharing?.then((files) => files.release()).catch(() => undefined);
       throw error;

@@ -2,18 +2,14 @@
  * The option `files` of `run`, `map` and `exec`. Each call checks its files, so an edit before it always arrives.
  * Unchanged files are neither listed nor packed again. They keep their URI, and so calls keep their executors.
  */
-import { realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { orElse } from '../../base/or-else.js';
+import { basename, resolve } from 'node:path';
 import { MIB } from '../../base/size.js';
-import { portablePath } from '../../framework/modules/worker/sent-code.js';
-import { PATHS_FILE, type SentPaths } from '../../framework/modules/worker/sent-places.js';
+import { pathsFile } from '../../framework/modules/shell/sent-files.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
 import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/shell/local-tree.js';
 import { missingPackages } from '../../framework/task/shell/node-packages.js';
 import { PathStamps } from '../../framework/task/shell/path-stamps.js';
-import { bytesOfEntries, generatedEntry, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
+import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
 import { withFrozen } from './frozen-files.js';
 import { warnOnce } from './leases/role-framework.js';
 import { checkPaths } from './task-options.js';
@@ -23,6 +19,10 @@ const MAX_IDLE = 8;
 const MAX_IDLE_BYTES = 1024 * MIB;
 
 type Use = 'function' | 'command';
+
+export interface SharedEntries extends SharedFiles {
+  readonly entries: readonly TreeEntry[];
+}
 
 interface Snapshot {
   readonly entries: readonly TreeEntry[];
@@ -37,33 +37,6 @@ export function sentFiles(paths: readonly string[], options?: Parameters<typeof 
   checkPaths(paths);
   const sources = paths.map((path) => ({ field: 'files', path, base: '.' }));
   return [...readTree(sources, options)];
-}
-
-/** The folder of this machine for which the sandbox stands: the working directory, or the one around the first path. */
-export function originOf(paths: readonly string[]): string {
-  const isBelow = paths.some((path) => resolve(nameInSandbox(path)) === resolve(path));
-  if (paths.length === 0 || isBelow) return process.cwd();
-
-  // Node knows a module by its real path. A missing folder is reported when the files are read.
-  const folder = dirname(resolve(paths[0]!));
-  return orElse(() => realpathSync(folder), folder);
-}
-
-/** The paths by which modules may know a sent one: as it was given, and without links. */
-function aliasesOf(given: string): Set<string> {
-  const path = resolve(given);
-  const inRealFolder = join(realpathSync(dirname(path)), basename(path));
-  return new Set([path, inRealFolder, statSync(path).isDirectory() ? realpathSync(path) : path]);
-}
-
-/** The file that says where the paths are on this machine; none if the sandbox has all as they are below `originOf`. */
-function pathsFile(paths: readonly string[]): TreeEntry[] {
-  const origin = originOf(paths);
-  const all = paths.flatMap((given) => [...aliasesOf(given)].map((path) => ({ path, name: nameInSandbox(given) })));
-  if (all.every(({ path, name }) => join(origin, name) === path)) return [];
-
-  const sent: SentPaths = all.map(({ path, name }) => [portablePath(pathToFileURL(path).href), name]);
-  return [generatedEntry(PATHS_FILE, JSON.stringify(sent))];
 }
 
 /** Programs for 0.2.0 expect each path of `exec` under its base name, so that is a link if it is free. */
@@ -93,9 +66,9 @@ export class CallFiles {
   constructor(private readonly serve: FileServer['share']) {}
 
   /** Serves the files as they are now, until they are released. Throws MeteError INVALID_ARGUMENT. */
-  async share(paths: readonly string[], use: Use): Promise<SharedFiles> {
+  async share(paths: readonly string[], use: Use): Promise<SharedEntries> {
     checkPaths(paths);
-    if (paths.length === 0) return this.serve([]);
+    if (paths.length === 0) return { ...(await this.serve([])), entries: [] };
 
     const key = JSON.stringify([process.cwd(), paths, use]);
     const former = this.latest.get(key);
@@ -118,7 +91,7 @@ export class CallFiles {
       if (this.latest.get(key) === snapshot) this.trim();
       else discard(snapshot);
     };
-    return { uris, release };
+    return { uris, release, entries: snapshot.entries };
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 /** A call of a function, from `run` until it settles. */
 import { MeteError } from '../../base/errors.js';
 import type { SharedPackages } from '../../framework/modules/shell/package-server.js';
+import type { SentFiles } from '../../framework/modules/shell/sent-files.js';
 import type { TaskTemplate } from '../../framework/task/core/template.js';
 import type { CallOptions } from './cluster-types.js';
 import type { FunctionCode } from './functions/function-code.js';
@@ -23,6 +24,8 @@ export interface CallSpec {
   readonly function: RemoteFunction;
   readonly code: CallCode;
   readonly shape: Shape;
+  /** Those of the option `files`. */
+  readonly files?: SentFiles;
   /** 0: none. */
   readonly timeoutMs: number;
   readonly retries: number;

@@ -2,6 +2,7 @@
 import { defined } from '../../base/defined.js';
 import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import { createMasterSource, defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
+import { currentZone } from '../../framework/modules/shell/program-settings.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';
 import type { Tls } from '../../platform/tls/tls.js';
 import type { CallCode } from './call.js';
@@ -53,6 +54,7 @@ export class ClusterClient implements Cluster {
       hasSingleCalls: false,
       codeOf: (call) => this.codeFor(call),
       share: (paths) => this.files.share(paths, 'function'),
+      zone: currentZone,
       open: (lease, memMb) => this.server.open(lease, memMb),
       wait: (promise) => promise,
     };

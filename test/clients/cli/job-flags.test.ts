@@ -114,7 +114,6 @@ test('a detached module passes what its tasks need on to its driver', async () =
 
 test('flags that only commands have are rejected for a module, with a hint', async () => {
   for (const [flag, hint] of [
-    ['--file=a', /--input/],
     ['--stdin=a', /--input/],
     ['--env=A=b', /options/],
   ] as const) {

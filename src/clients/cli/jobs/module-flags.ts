@@ -10,11 +10,10 @@ export const END_OF_FLAGS = '--';
  * What the flags say about the tasks of a module. `timeout` is that of the whole run, from the start of its first task.
  * `hasDriver`: the module is detached, and `--env` is for its driver. Throws MeteError INVALID_ARGUMENT.
  */
-export function moduleFlagsOf({ files, stdin, task: { env, ...task } }: SplitFlags, hasDriver: boolean): TaskSpec {
+export function moduleFlagsOf({ stdin, task: { env, ...task } }: SplitFlags, hasDriver: boolean): TaskSpec {
   const refuse = (flag: string, value: string | undefined, hint: string): void => {
     if (value !== undefined) throw invalid(flag, value, 'it applies to commands, not to modules', hint);
   };
-  refuse('--file', files[0], 'pass files with --input');
   refuse('--stdin', stdin, 'pass files with --input');
   if (!hasDriver) refuse('--env', Object.keys(env ?? {})[0], 'pass values as options of the module');
   return task;

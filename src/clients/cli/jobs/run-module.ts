@@ -24,6 +24,8 @@ export interface ModuleRequest {
   readonly out: string | undefined;
   /** See `moduleFlagsOf`. */
   readonly flags?: TaskSpec;
+  /** `--file` */
+  readonly files?: readonly string[];
 }
 
 /** The tasks of a module; its own needs apply unless the settings give others. */
@@ -50,6 +52,7 @@ export function moduleOptions(
 ): RunModuleOptions {
   const given = {
     inputs: request.inputs,
+    files: request.files,
     inputOrigin: originIn(environment),
     // The inputs of a driver have left the user's machine already.
     onIgnored: driver === undefined ? warn : undefined,

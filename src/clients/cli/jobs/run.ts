@@ -74,7 +74,7 @@ export async function runCommand(
     const hint = 'write mete run --image IMAGE -- COMMAND';
     throw invalid('--image', config.image, 'it applies to commands, not to modules', hint);
   }
-  const request = { ...requestOf(module, rest, flags, context), flags: own };
+  const request = { ...requestOf(module, rest, flags, context), flags: own, files: split.files };
   if (hasDriver) {
     const { detachModule } = await import('./detached/detach-module.js');
     return detachModule({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);

@@ -5,15 +5,24 @@
  */
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { dirname, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
-import { NO_PACKAGES, OWN_FOLDER, platformName, portablePath, type SentPackages } from '../worker/sent-code.js';
-import { NamedFiles } from './named-files.js';
+import {
+  OWN_FOLDER,
+  platformName,
+  portablePath,
+  type SentIndex,
+  type SentPackages,
+  type Wanted,
+} from '../worker/sent-code.js';
+import { homesOf, packagesIn } from './installed-packages.js';
+import { ModuleParents } from './module-parents.js';
+import { NamedFiles, staysAtHome } from './named-files.js';
 import { dependenciesOf, type Package, packageOf } from './package-folders.js';
 import { NESTED, PackageLayout, type Shipment, TOP } from './package-layout.js';
-import { RunTimeNames } from './run-time-names.js';
+import { RunTimeNames, withDependencies } from './run-time-names.js';
 
 export interface Placed {
   readonly packages: SentPackages;
@@ -21,20 +30,39 @@ export interface Placed {
   readonly files: readonly TreeEntry[];
   /** By folder at the top of `node_modules`, its folder on this machine; '' if it has none. */
   readonly folders: ReadonlyMap<string, string>;
-  /** Absent if no thread will fetch a package. */
+  /** Absent if the code can load nothing but the bundle. */
   readonly onDemand?: OnDemand | undefined;
 }
 
 export interface OnDemand {
-  readonly names: readonly string[];
-  /** Whether an `import` may need them, not only a `require`. */
-  readonly hasImports: boolean;
-  /** One of them, with the dependencies that have not travelled. Throws MeteError INVALID_ARGUMENT. */
-  shipmentOf(name: string): Shipment;
+  readonly index: SentIndex;
+  /** By name, the folders of its packages. */
+  readonly folders: ReadonlyMap<string, string>;
+  /** With the dependencies that have not travelled; null unless the index has all. Throws MeteError INVALID_ARGUMENT. */
+  shipmentOf(wanted: Wanted): Shipment | null;
+}
+
+export interface PackageOptions {
+  /** The file that the bundle starts from. */
+  readonly entry: string;
+  /** Names of packages. */
+  readonly external?: readonly string[];
+  /** The folder of a package that is always bundled. */
+  readonly own?: string | undefined;
+  /** False: the client does not stay. */
+  readonly servesOnDemand?: boolean;
+}
+
+function portableOf(path: string): string {
+  return portablePath(pathToFileURL(path).href);
 }
 
 function ownNameOf(path: string): string {
-  return OWN_FOLDER + portablePath(pathToFileURL(path).href);
+  return OWN_FOLDER + portableOf(path);
+}
+
+function isLinked(folder: string): boolean {
+  return packageOf(folder + sep) === null;
 }
 
 function ownEntryOf(path: string): TreeEntry {
@@ -47,16 +75,33 @@ export class BundlePackages {
   readonly travelling = new Set<string>();
   readonly adopted = new Set<string>();
   readonly runTimeNames: RunTimeNames;
-  readonly namedFiles = new NamedFiles((path, text) => this.runTimeNames.note(path, text));
+  readonly namedFiles: NamedFiles;
+  readonly parents: ModuleParents;
+  readonly entry: string;
+  readonly external: readonly string[];
   /** The paths for `SentPackages.placedModules`. */
   readonly placedModules = new Set<string>();
   /** False once a build has failed: a computed path may match a file that was never meant to be loaded. */
   bundlesMatches = true;
   /** Whether the user's code has an `import()` that the bundler cannot follow. */
   importsFiles = false;
+  /** False for a bundle that is loaded without `useOriginalTexts`. */
+  keepsTexts = true;
   /** Whether the user's code deletes from `require.cache`. */
   clearsCache = false;
+  private readonly own: string;
+  private readonly servesOnDemand: boolean;
+  /** Of the named scripts, which may never run. So their text sends nothing ahead, unless the client does not stay. */
+  private readonly ofScripts: RunTimeNames;
   private adoptedFiles: readonly TreeEntry[] = [];
+  private adoptedPlaces: readonly string[] = [];
+  private homes: readonly string[] = [];
+  /** By name, the folders of the packages on demand. */
+  private offered = new Map<string, string>();
+  /** Those of them that the user's own code can name. The others are only visible to packages. */
+  private visible = new Set<string>();
+  /** Those of them that named scripts may need. */
+  private readonly deferred = new Set<string>();
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
   /** By folder of a package, what its code imports, whether its manifest says so or not. */
@@ -64,13 +109,15 @@ export class BundlePackages {
   /** By folder, the packages outside of `node_modules`, such as those of a workspace. */
   private readonly linked = new Map<string, Package>();
 
-  /** `external`: names of packages. `own`: the folder of a package that is always bundled. */
-  constructor(
-    readonly external: readonly string[],
-    private readonly own = '',
-    servesOnDemand = true,
-  ) {
+  constructor({ entry, external = [], own = '', servesOnDemand = true }: PackageOptions) {
+    this.entry = entry;
+    this.external = external;
+    this.own = own;
+    this.parents = new ModuleParents(entry);
+    this.servesOnDemand = servesOnDemand;
     this.runTimeNames = new RunTimeNames(servesOnDemand);
+    this.ofScripts = servesOnDemand ? new RunTimeNames(false) : this.runTimeNames;
+    this.namedFiles = new NamedFiles((path, text) => this.ofScripts.note(path, text), servesOnDemand);
   }
 
   isExternal(name: string): boolean {
@@ -78,8 +125,9 @@ export class BundlePackages {
   }
 
   /** Takes over the packages and own files of a bundle that is bundled again. Its imports of them stay as they are. */
-  adopt(folders: ReadonlyMap<string, string>, ownFiles: readonly TreeEntry[]): void {
+  adopt(folders: ReadonlyMap<string, string>, ownFiles: readonly TreeEntry[], placedModules: readonly string[]): void {
     this.adoptedFiles = ownFiles;
+    this.adoptedPlaces = placedModules;
     for (const [name, folder] of folders) {
       this.adopted.add(name);
       this.noteImport({ name, folder });
@@ -87,7 +135,7 @@ export class BundlePackages {
   }
 
   noteLinked(one: Package): void {
-    if (one.folder !== '' && packageOf(one.folder + sep) === null) this.linked.set(one.folder, one);
+    if (one.folder !== '' && isLinked(one.folder)) this.linked.set(one.folder, one);
   }
 
   /** The installed or linked package that has a file. */
@@ -111,13 +159,55 @@ export class BundlePackages {
 
   /** Makes the packages travel that the code may name at run time, at places where the bundle finds them. */
   sendNamedAtRunTime(): void {
-    for (const one of [...this.namedFiles.packages, ...this.runTimeNames.packages()]) {
-      if (this.adopted.has(one.name)) continue;
+    const { runTimeNames, ofScripts } = this;
+    this.findOffered();
+    for (const one of runTimeNames.packages()) this.sendNamed(one);
 
-      this.noteLinked(one);
-      this.send(one);
-      if (this.travelling.has(one.folder) || this.external.includes(one.name)) this.noteImport(one);
+    const named = [...this.namedFiles.packages, ...(ofScripts === runTimeNames ? [] : ofScripts.packages())];
+    this.deferred.clear();
+    for (const one of named) {
+      if (this.isOffered(one)) this.deferred.add(one.name);
+      else this.sendNamed(one);
     }
+
+    // A script that the thread of a call loads must share the packages of the bundle.
+    for (const one of withDependencies(named)) {
+      if (runTimeNames.reached.has(one.folder) || this.linked.has(one.folder)) this.sendNamed(one);
+    }
+  }
+
+  private sendNamed(one: Package): void {
+    if (this.adopted.has(one.name)) return;
+
+    this.noteLinked(one);
+    this.send(one);
+    if (this.travelling.has(one.folder) || this.external.includes(one.name)) this.noteImport(one);
+  }
+
+  /** Whether a fetch by its name gives this version. */
+  private isOffered({ name, folder }: Package): boolean {
+    return this.offered.get(name) === folder && (this.imports.get(name)?.folder ?? folder) === folder;
+  }
+
+  /** Where several `node_modules` have a name, those around the entry decide, and those of packages come last. */
+  private findOffered(): void {
+    const { entry, runTimeNames, ofScripts, namedFiles } = this;
+    const isOpen = runTimeNames.reachesLoader || this.travelling.size + namedFiles.paths.size > 0;
+    if (!this.servesOnDemand || !isOpen) return;
+
+    const directories = [...runTimeNames.directories, ...ofScripts.directories].sort();
+    const own = [dirname(entry), ...directories.filter(isLinked), process.cwd()];
+    this.homes = homesOf(own);
+
+    const isOffered = ([name, folder]: [string, string]): boolean =>
+      name !== 'mete' && !(isLinked(folder) && staysAtHome(folder, true, entry));
+    const visible = packagesIn(this.homes);
+    // pnpm keeps indirect dependencies in its store.
+    const stores = this.homes.map((home) => join(home, 'node_modules/.pnpm'));
+    const others = packagesIn(homesOf([...directories, ...stores]).filter((home) => !this.homes.includes(home)));
+
+    this.visible = new Set(visible.keys());
+    this.offered = new Map([...others, ...visible].filter(isOffered));
   }
 
   /** Notes that the bundle imports a package. Returns its folder of `node_modules`; a second version gets a number. */
@@ -134,47 +224,73 @@ export class BundlePackages {
   place(): Placed {
     const imports = [...this.imports].sort(([a], [b]) => (a < b ? -1 : 1));
     const places = new Map(imports.map(([alias, one]) => [TOP + alias, one]));
-    for (const one of this.namedFiles.packages) {
-      const isFree = (places.get(TOP + one.name) ?? one).folder === one.folder || this.isExternal(one.name);
+    for (const one of this.namedFiles.packages.filter((named) => !this.isOffered(named))) {
+      const taken = places.get(TOP + one.name)?.folder ?? this.offered.get(one.name) ?? one.folder;
+      const isFree = taken === one.folder || this.isExternal(one.name);
       places.set(isFree ? TOP + one.name : ownNameOf(one.home) + NESTED + one.name, one);
     }
     const wanted = [...places.keys()];
 
-    // Packages on demand get their places first, so that their names mean the versions of the project.
-    const later = this.runTimeNames.onDemand();
-    for (const one of later) if (!places.has(TOP + one.name)) places.set(TOP + one.name, one);
+    const offer = (names: Iterable<string>): void => {
+      for (const name of names) {
+        const folder = this.offered.get(name);
+        if (folder !== undefined && !places.has(TOP + name)) places.set(TOP + name, { name, folder });
+      }
+    };
 
-    const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
-    const placedModules = [...this.placedModules].sort().map((path) => portablePath(pathToFileURL(path).href));
-    if (places.size + ownFiles.length === 0) {
-      return { packages: { ...NO_PACKAGES, placedModules }, files: [], folders: new Map() };
-    }
-
+    // The visible packages get their places first, so that their names mean the versions of the project.
+    offer(this.visible);
     const layout = new PackageLayout(places, this);
     const sent = layout.withDependencies(wanted);
+    offer(this.offered.keys());
+
     const { installed, files: packageFiles } = layout.shipmentOf(sent);
+    const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
     const files = [...packageFiles, ...ownFiles];
 
-    const { hasImports } = this.runTimeNames;
-    const facts = JSON.stringify([installed, files, later, hasImports]);
+    const ownPaths = ownFiles.map(({ name }) => name.slice(OWN_FOLDER.length));
+    const onDemand = this.onDemand(layout, sent, ownPaths);
+    const facts = JSON.stringify([installed, files, onDemand?.index, [...this.offered]]);
     const packages: SentPackages = {
       imports: imports.map(([alias]) => alias),
       installed,
-      ownFiles: ownFiles.map(({ name, path }) => [name.slice(OWN_FOLDER.length), statSync(dirname(path)).ino]),
-      key: files.length + later.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
+      ownFiles: ownPaths,
+      key: files.length === 0 && onDemand === undefined ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
-      placedModules,
-    };
-    const onDemand: OnDemand = {
-      names: later.map(({ name }) => name).filter((name) => !sent.has(TOP + name)),
-      hasImports,
-      shipmentOf: (name) =>
-        layout.shipmentOf([...layout.withDependencies([TOP + name])].filter((path) => !sent.has(path))),
+      placedModules: [...this.adoptedPlaces, ...[...this.placedModules].sort().map(portableOf)],
     };
 
-    const top = [...places].filter(([path]) => !path.includes(NESTED));
-    const folders = new Map(top.map(([path, { folder }]) => [path.slice(TOP.length), folder]));
-    return { packages, files, folders, onDemand: later.length === 0 ? undefined : onDemand };
+    const top = [...sent].filter((path) => !path.includes(NESTED));
+    const folders = new Map(top.map((path) => [path.slice(TOP.length), places.get(path)!.folder]));
+    return { packages, files, folders, onDemand };
+  }
+
+  /** `sent`: the places of the packages that travel at once. */
+  private onDemand(layout: PackageLayout, sent: ReadonlySet<string>, ownFiles: string[]): OnDemand | undefined {
+    const { offered, namedFiles } = this;
+    const late = new Map([...namedFiles.lateFiles].sort().map((path) => [portableOf(path), path]));
+    if (offered.size + ownFiles.length + late.size === 0) return undefined;
+
+    // Code that lists `node_modules` may open all, and a linked package that no manifest names may be private.
+    const declared = this.runTimeNames.declared();
+    const index: SentIndex = {
+      names: [...offered.keys()],
+      unlisted: [...offered].flatMap(([name, folder]) => (isLinked(folder) && !declared.has(name) ? [name] : [])),
+      homes: this.homes.map((home) => `${portableOf(home)}/`),
+      ownFiles,
+      lateFiles: [...late.keys()],
+      scripts: [...namedFiles.started].sort().map((path) => [portableOf(path), namedFiles.packagesOf(path)]),
+      ofPrograms: [...this.deferred].sort(),
+    };
+
+    const shipmentOf = ({ names, files: paths }: Wanted): Shipment | null => {
+      if (!names.every((name) => offered.has(name)) || !paths.every((path) => late.has(path))) return null;
+
+      const places = [...layout.withDependencies(names.map((name) => TOP + name))];
+      const { files, installed } = layout.shipmentOf(places.filter((path) => !sent.has(path)));
+      return { files: [...files, ...paths.map((path) => ownEntryOf(late.get(path)!))], installed };
+    };
+    return { index, folders: offered, shipmentOf };
   }
 
   dependenciesOf(folder: string): Map<string, string> {

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
-import { dirname, join, relative, sep } from 'node:path';
+import { dirname, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
 import { findPackageFolder } from '../../../base/package-folder.js';
@@ -12,9 +12,12 @@ import type { BundlePackages } from './bundle-packages.js';
 import { isStrict, loadsIn, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
 import { latePackages, resolvesLate } from './late-imports.js';
+import { MODULE_AT } from './module-parents.js';
 import { clearsCache, importsFiles, ownCode, withSharedNamespace } from './own-code.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
+import { isOfMete } from './run-time-names.js';
+import { TYPESCRIPT, type TypeScriptConfigs } from './typescript-configs.js';
 
 /** Replacements for the names by which a module knows its place. */
 export const OWN_PLACE = {
@@ -25,10 +28,25 @@ export const OWN_PLACE = {
   'import.meta.url': '__metePlace.url',
 };
 
-/** The statement that a file needs for OWN_PLACE. A thread can define `metePlaceOf` to give files other places. */
-function placeStatement(filename: string): string {
+/** The expression for the place of a file. A thread can define `metePlaceOf` to give files other places. */
+function placeOf(filename: string): string {
   const place = { filename, dirname: dirname(filename), url: pathToFileURL(filename).href };
-  return `var __metePlace = /* @__PURE__ */ (globalThis.metePlaceOf ?? globalThis.Object)(${JSON.stringify(place)});`;
+  return `/* @__PURE__ */ (globalThis.metePlaceOf ?? globalThis.Object)(${JSON.stringify(place)})`;
+}
+
+/** The expression for `module.parent` of a file; null if it has none, or does not use it. */
+function parentOf(packages: BundlePackages, path: string): string | null {
+  const parent = packages.parents.parentOf(path);
+  if (parent === null) return null;
+
+  packages.placedModules.add(parent);
+  return `${MODULE_AT}(${placeOf(parent)})`;
+}
+
+function withParent(packages: BundlePackages, path: string, code: string): string {
+  const parent = parentOf(packages, path);
+  if (parent === null) return code;
+  return `if (typeof module === 'object') module.parent = ${parent};${code.replace(/^\uFEFF?#!/, '//')}`;
 }
 
 /** Files that Node loads as code. */
@@ -58,8 +76,7 @@ export const PACKAGES_MARK = '//# metePackages=';
 
 /** Neither mete's code nor a bundle that is bundled again is the user's own. */
 function isOwn(packages: BundlePackages, path: string, text: string): boolean {
-  const library = findPackageFolder();
-  if (library !== null && ['src', 'dist'].some((name) => path.startsWith(join(library, name, sep)))) return false;
+  if (isOfMete(path)) return false;
 
   const travels = packages.travelling.has(packages.ownerOf(path)?.folder ?? '');
   return packageOf(path) === null && !travels && !text.includes(`\n${PACKAGES_MARK}`);
@@ -70,8 +87,10 @@ export async function preparedCode(packages: BundlePackages, path: string, text:
   if (!isOwn(packages, path, text)) return withPlace(packages, path, text);
 
   const usesPlace = USES_PLACE.test(text);
-  if (usesPlace || (await loadsIn(path, text, 'late')).length > 0) packages.placedModules.add(path);
+  const loads = await loadsIn(path, text, 'late');
+  if (usesPlace || loads.length > 0) packages.placedModules.add(path);
   if (usesPlace) await packages.namedFiles.note(path, text);
+  for (const { requests } of loads) packages.namedFiles.noteComputed(path, requests);
 
   packages.clearsCache ||= clearsCache(text);
   const code = await ownCode(path, text, packages);
@@ -90,7 +109,7 @@ function withPlace(packages: BundlePackages, path: string, text: string): string
 
   const body = text.replace(/^\uFEFF?#!/, '//');
   const owner = CODE.test(path) ? null : packages.ownerOf(path);
-  if (owner === null || !packages.travelling.has(owner.folder)) return placeStatement(path) + body;
+  if (owner === null || !packages.travelling.has(owner.folder)) return `var __metePlace = ${placeOf(path)};${body}`;
   return withSentPlace(body, packages.noteImport(owner), relative(owner.folder, path).replaceAll(sep, '/'));
 }
 
@@ -98,7 +117,7 @@ function withPlace(packages: BundlePackages, path: string, text: string): string
  * Adds the place of a file that uses it, and notes the packages that need their folder. Also decodes other encodings:
  * esbuild would replace their bytes.
  */
-export function sourceFiles(packages: BundlePackages, metadata: DecoratorMetadata): Plugin {
+export function sourceFiles(packages: BundlePackages, configs: TypeScriptConfigs, metadata: DecoratorMetadata): Plugin {
   return {
     name: 'sources',
     setup(set) {
@@ -116,8 +135,10 @@ export function sourceFiles(packages: BundlePackages, metadata: DecoratorMetadat
         noteNeeds(packages, path, text);
         metadata.note(path, text);
         await noteSloppyPackage(packages, path, text);
+        if (!text.includes(`\n${PACKAGES_MARK}`)) await packages.parents.note(path, text);
 
-        const code = await preparedCode(packages, path, (await metadata.compile(path, text)) ?? text);
+        const compiled = (await metadata.compile(path, text)) ?? (await configs.compile(path, text)) ?? text;
+        const code = withParent(packages, path, await preparedCode(packages, path, compiled));
         const contents = sharesNamespaces && isOwn(packages, path, text) ? await withSharedNamespace(path, code) : code;
         return isPlain && contents === text ? null : { contents, loader: 'default' };
       });
@@ -195,13 +216,34 @@ class ImportRules {
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
   private fileOutside(name: string, folder: string, file: string): OnResolveResult {
     const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
-    return isCommonJs(file) ? { path, namespace: REQUIRED } : { path, external: true };
+    return isCommonJs(file) ? { path, namespace: REQUIRED, pluginData: file } : { path, external: true };
   }
 
   /** The file of an import; '' if there is none. */
   private async resolve({ path, kind, importer, resolveDir }: OnResolveArgs): Promise<string> {
     return (await this.set.resolve(path, { kind, importer, resolveDir, pluginData: RESOLVING })).path;
   }
+}
+
+/** Resolves `paths` of the configs that esbuild does not find. */
+export function configPaths(configs: TypeScriptConfigs): Plugin {
+  return {
+    name: 'paths',
+    setup(set) {
+      set.onResolve(
+        { filter: /^[^./]/, namespace: 'file' },
+        async ({ path, kind, importer, resolveDir, pluginData }) => {
+          if (pluginData === RESOLVING || !TYPESCRIPT.test(importer) || isBuiltin(path)) return null;
+
+          for (const target of configs.targetsOf(importer, path)) {
+            const found = await set.resolve(target, { kind, importer, resolveDir });
+            if (found.errors.length === 0) return found;
+          }
+          return null;
+        },
+      );
+    },
+  };
 }
 
 /** Leaves packages out of a bundle. `hint`: what to do about a missing one. */
@@ -211,9 +253,12 @@ export function importRules(packages: BundlePackages, hint: string | null): Plug
     setup(set) {
       const rules = new ImportRules(set, packages, hint);
 
-      set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path }) => ({
-        contents: `module.exports = require(${JSON.stringify(path)});`,
-      }));
+      set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path, pluginData }) => {
+        const parent = parentOf(packages, pluginData as string);
+        const request = JSON.stringify(path);
+        const load = parent === null ? `require(${request})` : `${parent}.require(require.resolve(${request}))`;
+        return { contents: `module.exports = ${load};` };
+      });
       set.onResolve({ filter: /./, namespace: REQUIRED }, ({ path }) => ({ path, external: true }));
 
       // Packages that are imported by a path on Windows begin with a drive letter.

@@ -14,17 +14,29 @@ import { MeteError } from '../../../base/errors.js';
 import { modulePath } from '../../../base/package-folder.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
-import type { TreeEntry } from '../../task/shell/tree-entry.js';
+import { generatedEntry, type TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { linkPackage } from '../worker/load-code.js';
-import { OWN_FOLDER } from '../worker/sent-code.js';
+import { useOriginalTexts } from '../worker/original-texts.js';
+import { HOOKS_FILE, INDEX_FILE, OWN_FOLDER } from '../worker/sent-code.js';
 import { useSentPlaces } from '../worker/sent-places.js';
-import { BundlePackages, type Placed } from './bundle-packages.js';
-import { importRules, isGenerated, OWN_PLACE, PACKAGES_MARK, preparedCode, sourceFiles } from './bundle-plugins.js';
-import { DecoratorMetadata, type LoadedSource } from './decorator-metadata.js';
+import { useHooks } from '../worker/use-hooks.js';
+import { BundlePackages, type OnDemand, type Placed } from './bundle-packages.js';
+import {
+  configPaths,
+  importRules,
+  isGenerated,
+  OWN_PLACE,
+  PACKAGES_MARK,
+  preparedCode,
+  sourceFiles,
+} from './bundle-plugins.js';
+import { DecoratorMetadata } from './decorator-metadata.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
+import { exportConditions } from './program-settings.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
+import { type LoadedSource, TypeScriptConfigs } from './typescript-configs.js';
 
 export interface ModuleBundle extends Placed {
   readonly module: AnyModule;
@@ -86,7 +98,8 @@ export async function bundleModule(
   directory: string,
   { isForDriver, beforeLoad }: ModuleBundling = {},
 ): Promise<ModuleBundle> {
-  const { file, bundle } = await writeBundle(module, directory, isForDriver);
+  const { file, bundle } = await writeBundle(module, directory, { isForDriver, keepsTexts: true });
+  useOriginalTexts();
   beforeLoad?.(bundle);
   return { ...bundle, module: await load(file, module, bundle.mapStack) };
 }
@@ -95,27 +108,50 @@ export async function bundleModule(
 export async function writeBundle(
   module: string,
   directory: string,
-  isForDriver = false,
+  { isForDriver = false, keepsTexts = false } = {},
 ): Promise<{ file: string; bundle: Bundled }> {
   const path = entryPath(module);
   // The definition is the default export or the module itself. Executors always find it in the default export.
   const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
-  const packages = new BundlePackages([], packageOf(realpathSync(path))?.folder, !isForDriver);
+  const entry = realpathSync(path);
+  const packages = new BundlePackages({ entry, own: packageOf(entry)?.folder, servesOnDemand: !isForDriver });
+  packages.keepsTexts = keepsTexts;
+
+  const [ofPlaces, ofPackages] = lastLinesOf(path);
   const ownFolder = join(dirname(path), OWN_FOLDER);
   const ownFiles = ownFilesIn(ownFolder);
-  packages.adopt(packagesBeside(path), ownFiles);
+  packages.adopt(packagesBeside(path, ofPackages), ownFiles, listAfter<string>(PLACES_MARK, ofPlaces));
+
   const bundling = { keepNames: !Object.hasOwn(BUILT_IN, module), plugins: [OWN_IMPORTS], packages, hint: null };
   const bundle = await bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' }, bundling);
 
-  for (const [name, folder] of bundle.folders) {
+  for (const [name, folder] of new Map([...(bundle.onDemand?.folders ?? []), ...bundle.folders])) {
     const link = join(directory, 'node_modules', name);
     if (folder !== '' && !existsSync(link)) linkPackage(link, folder);
   }
   const file = join(directory, `${bundle.sha256}.mjs`);
   await writeFile(file, bundle.code);
 
-  if (ownFiles.length > 0) useSentPlaces(dirname(path), ownFolder, bundle.packages);
+  if (ofPackages.startsWith(PACKAGES_MARK)) await prepareDriver(dirname(path), file, bundle);
   return { file, bundle };
+}
+
+/** A driver runs parts of its module itself, so it needs the places and hooks of an executor. */
+async function prepareDriver(sandbox: string, file: string, { packages, onDemand, code }: Bundled): Promise<void> {
+  const places = useSentPlaces(sandbox, join(sandbox, OWN_FOLDER), packages, { isDriver: true });
+  if (onDemand === undefined || packages.ownFiles.length === 0) return;
+
+  const root = dirname(file);
+  const index = { ...onDemand.index, names: [] };
+  for (const { name, content } of await hookEntries({ index })) await writeFile(join(root, name), content!);
+  useHooks({ ...places, root }, file, bodyOf(code));
+}
+
+/** The hooks are CommonJS, for `--require`. `--import` would change how Node loads a program, and old versions reject it. */
+export async function hookEntries({ index }: Pick<OnDemand, 'index'>): Promise<TreeEntry[]> {
+  const bundle = await bundleWorker('framework/modules/worker/package-hooks');
+  const { code } = await loadEsbuild().transform(bodyOf(bundle.code), { format: 'cjs', banner: "'use strict';" });
+  return [generatedEntry(HOOKS_FILE, code), generatedEntry(INDEX_FILE, JSON.stringify(index))];
 }
 
 /** In the sandbox of a driver, the own files that have travelled with its module. */
@@ -136,16 +172,18 @@ export type Bundled = Omit<ModuleBundle, 'module'>;
 
 /**
  * Bundles a module that exists as text only. `name` is its name in errors; the agents have the packages `external`.
+ * `entry`: the file that it stands for.
  * Throws MeteError INVALID_ARGUMENT.
  */
 export function bundleText(
   name: string,
+  entry: string,
   source: StdinOptions,
   external: readonly string[],
   loadedSource: LoadedSource,
 ): Promise<Bundled> {
   const hint = 'if the agents have it, name it in the option external of connect';
-  const packages = new BundlePackages(external);
+  const packages = new BundlePackages({ entry, external });
   const linked = linkedPackageAround(source.resolveDir ?? '.', dirname(process.argv[1] ?? '.'));
   if (linked !== null) packages.noteLinked(linked);
   if (source.sourcefile !== undefined) packages.runTimeNames.note(source.sourcefile, String(source.contents));
@@ -157,7 +195,8 @@ const workers = new Map<string, Promise<Bundled>>();
 /** Bundles the default export of a module of mete, as `modulePath` names it, for worker threads. */
 export function bundleWorker(name: string): Promise<Bundled> {
   const contents = `export { default } from ${JSON.stringify(modulePath(name))};`;
-  const bundling = { keepNames: false, plugins: [], packages: new BundlePackages([]), hint: null };
+  const packages = new BundlePackages({ entry: modulePath(name), servesOnDemand: false });
+  const bundling = { keepNames: false, plugins: [], packages, hint: null };
   const bundle = workers.get(name) ?? bundleSource(name, { contents, resolveDir: process.cwd() }, bundling);
   workers.set(name, bundle);
   return bundle;
@@ -175,7 +214,13 @@ interface Bundling {
 
 type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 
-async function build(stdin: StdinOptions, bundling: Bundling, metadata: DecoratorMetadata): Promise<Built> {
+/** Null: the build has found the parents of modules, and must be repeated with them. */
+async function build(
+  stdin: StdinOptions,
+  bundling: Bundling,
+  configs: TypeScriptConfigs,
+  metadata: DecoratorMetadata,
+): Promise<Built | null> {
   const { keepNames, plugins, packages, hint } = bundling;
   const { sourcefile, contents } = stdin;
   if (sourcefile !== undefined) metadata.note(sourcefile, String(contents));
@@ -187,6 +232,7 @@ async function build(stdin: StdinOptions, bundling: Bundling, metadata: Decorato
     format: 'esm',
     platform: 'node',
     target: 'node20',
+    conditions: exportConditions(),
     write: false,
     outfile: resolve('bundle.mjs'),
     // The source map is not sent to agents, so the bundle does not depend on the location of its sources.
@@ -197,9 +243,12 @@ async function build(stdin: StdinOptions, bundling: Bundling, metadata: Decorato
     legalComments: 'none',
     keepNames,
     define: OWN_PLACE,
-    plugins: [...plugins, importRules(packages, hint), sourceFiles(packages, metadata)],
+    plugins: [...plugins, configPaths(configs), importRules(packages, hint), sourceFiles(packages, configs, metadata)],
     banner: { js: REQUIRE_FOR_CJS },
   });
+
+  const { entryPoint = '' } = Object.values(metafile.outputs).find((one) => 'entryPoint' in one) ?? {};
+  if (packages.parents.complete(metafile, entryPoint)) return null;
 
   const [map, code] = outputFiles;
   const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !isGenerated(name));
@@ -213,17 +262,18 @@ async function build(stdin: StdinOptions, bundling: Bundling, metadata: Decorato
 async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Built> {
   const { packages } = bundling;
   const { travelling } = packages;
-  const metadata = new DecoratorMetadata(bundling.loadedSource);
+  const configs = new TypeScriptConfigs(bundling.loadedSource);
+  const metadata = new DecoratorMetadata(configs);
   let warning: string | null = null;
 
   for (;;) {
     const before = travelling.size;
     const { importsFiles, clearsCache } = packages;
     try {
-      const built = await build(stdin, bundling, metadata);
+      const built = await build(stdin, bundling, configs, metadata);
       await metadata.check(packages.external);
       packages.sendNamedAtRunTime();
-      if (packages.importsFiles !== importsFiles || packages.clearsCache !== clearsCache) continue;
+      if (built === null || packages.importsFiles !== importsFiles || packages.clearsCache !== clearsCache) continue;
 
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size > before && hasSome()) continue;
@@ -270,18 +320,26 @@ const REQUIRE_FOR_CJS =
   "import { createRequire as meteCreateRequire } from 'node:module';" +
   'const require = meteCreateRequire(import.meta.url);';
 
+/** Begins the line of `asModule` that has `SentPackages.placedModules`. */
+const PLACES_MARK = '//# metePlaces=';
+
+/** Where `asModule` has its two marks. */
+function lastLinesOf(path: string): [string, string] {
+  const lines = statSync(path).isFile() ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
+  return [lines.at(-3) ?? '', lines.at(-2) ?? ''];
+}
+
+function listAfter<T>(mark: string, line: string): T[] {
+  return line.startsWith(mark) ? (JSON.parse(line.slice(mark.length)) as T[]) : [];
+}
+
 /**
  * The packages of a file that `asModule` has made; none for other files. They have travelled with it, except to a
  * cluster without a file store. For native code, an installation at the original path comes first.
  */
-function packagesBeside(path: string): Map<string, string> {
-  const [last = ''] = statSync(path).isFile() ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(-2) : [];
-  const named = last.startsWith(PACKAGES_MARK)
-    ? (JSON.parse(last.slice(PACKAGES_MARK.length)) as [string, string][])
-    : [];
-
+function packagesBeside(path: string, line: string): Map<string, string> {
   return new Map(
-    named.map(([name, original]) => {
+    listAfter<[string, string]>(PACKAGES_MARK, line).map(([name, original]) => {
       const installed = original !== '' && existsSync(original) ? original : '';
       const beside = folderOf(name, dirname(path));
       return [name, installed !== '' && (beside === '' || isNative(installed)) ? installed : beside];
@@ -296,12 +354,13 @@ export function bodyOf(code: Uint8Array): string {
 }
 
 /** A bundle as a module that can be bundled again, with its source map. */
-export function asModule({ code, map, folders }: ModuleBundle): string {
+export function asModule({ code, map, folders, packages }: ModuleBundle): string {
   const body = bodyOf(code);
   const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
   const sources = parsed.sources.map((source) => pathToFileURL(resolve(source)).href);
   const inline = Buffer.from(JSON.stringify({ ...parsed, sources })).toString('base64');
-  return `${body}\n${PACKAGES_MARK}${JSON.stringify([...folders])}\n//# sourceMappingURL=data:application/json;base64,${inline}\n`;
+  const marks = [PLACES_MARK + JSON.stringify(packages.placedModules), PACKAGES_MARK + JSON.stringify([...folders])];
+  return [body, ...marks, `//# sourceMappingURL=data:application/json;base64,${inline}`, ''].join('\n');
 }
 
 const OWN_IMPORTS: Plugin = {

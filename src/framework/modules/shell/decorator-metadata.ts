@@ -3,43 +3,19 @@
  * other values, so a file with decorators is bundled as its project compiles it. Without the project's compiler, it is
  * refused if any code may read the metadata.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import type TypeScript from 'typescript';
 import { invalid } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
-import { pathsDownTo } from '../../task/shell/ignore-rules.js';
 import { plainCode } from './code-loads.js';
 import { packageOf } from './package-folders.js';
-
-/** The JavaScript that this process runs for a file; undefined if it has not loaded it. */
-export type LoadedSource = (path: string) => string | undefined;
-
-/** Test runners rewrite modules into a form that only they can load. */
-const OF_TEST_RUNNER = /__vite_ssr_|^\(\{"Object\.<anonymous>"|^\(function/;
+import { OF_TEST_RUNNER, TYPESCRIPT, type TypeScriptConfigs } from './typescript-configs.js';
 
 /** In plain code: a key of the metadata, a listing of all keys, or what may define `Reflect.metadata`, which gets them. */
 const READS = /["'`]design:|MetadataKeys\b|\bReflect\.metadata[?|]*=(?!=)|(?<!typeof )\bReflect\b(?!\??\.\w)/;
 /** These packages only store the metadata. */
 const STORES = ['reflect-metadata', '@abraham/reflection'];
-
-/** Undefined if neither the file nor one that it extends has the option. */
-async function emitsMetadata(config: string, seen: readonly string[] = []): Promise<boolean | undefined> {
-  const code = await plainCode('config.js', `keep(${readFileSync(config, 'utf8')}\n)`);
-  const [, own] = /"emitDecoratorMetadata":(\w+)/.exec(code) ?? [];
-  if (own !== undefined) return own === 'true';
-
-  const [, bases = ''] = /"extends":(\[[^\]]*|"[^"]*")/.exec(code) ?? [];
-  for (const [, base = ''] of [...bases.matchAll(/"([^"]*)"/g)].reverse()) {
-    const found = [base, `${base}/tsconfig.json`]
-      .map((request) => orElse(() => createRequire(config).resolve(request), ''))
-      .find((path) => path.endsWith('.json') && !seen.includes(path));
-    const inherited = found === undefined ? undefined : await emitsMetadata(found, [...seen, config]);
-    if (inherited !== undefined) return inherited;
-  }
-  return undefined;
-}
 
 /** A program knows the types that a file imports, such as whether an enum has numbers. Null without a compiler. */
 function programFor(path: string, config: string): TypeScript.Program | null {
@@ -49,6 +25,7 @@ function programFor(path: string, config: string): TypeScript.Program | null {
   const json: unknown = ts.readConfigFile(config, (file) => ts.sys.readFile(file)).config;
   return ts.createProgram([path], {
     ...ts.parseJsonConfigFileContent(json, ts.sys, dirname(config)).options,
+    composite: false,
     noEmit: false,
     noEmitOnError: false,
     emitDeclarationOnly: false,
@@ -67,7 +44,7 @@ export class DecoratorMetadata {
   /** A file that lacks its metadata. */
   private lacking: { readonly path: string; readonly config: string } | undefined;
 
-  constructor(private readonly loadedSource?: LoadedSource) {}
+  constructor(private readonly configs: TypeScriptConfigs) {}
 
   /** Call it for each file that the bundler reaches. */
   note(path: string, text: string): void {
@@ -89,17 +66,16 @@ export class DecoratorMetadata {
 
   /** JavaScript; null if esbuild can compile the file. Throws MeteError INVALID_ARGUMENT. */
   async compile(path: string, text: string): Promise<string | null> {
-    if (!/\.[cm]?tsx?$/.test(path) || !/(?<![\w'"]|\* )@[A-Za-z_$(]/.test(text)) return null;
+    if (!TYPESCRIPT.test(path) || !/(?<![\w'"]|\* )@[A-Za-z_$(]/.test(text)) return null;
     if (!(await plainCode(path, text)).includes('__decorateClass(')) return null;
 
-    const loaded = this.loadedSource?.(path);
+    const loaded = this.configs.loadedSource?.(path);
     // The program may run without the metadata, too, as with tsx.
     if (loaded !== undefined && !/(?<!get|Own)metadata\w*\)?\(["']design:/i.test(loaded)) return null;
     if (loaded !== undefined && !OF_TEST_RUNNER.test(loaded)) return loaded;
 
-    const configs = pathsDownTo(dirname(path)).map((folder) => join(folder, 'tsconfig.json'));
-    const config = configs.findLast((one) => existsSync(one));
-    return config !== undefined && (await emitsMetadata(config)) === true ? this.emit(path, config) : null;
+    const config = this.configs.configOf(path);
+    return config?.options.emitDecoratorMetadata === true ? this.emit(path, config.path) : null;
   }
 
   private async findReader(): Promise<string | undefined> {

@@ -1,10 +1,10 @@
 /**
  * The user's own code that is named by a path which no bundler follows: the file of a `Worker`, or what a `require` of
- * `createRequire` loads. It travels as files, with all that it imports. Data, which may be secret, never does.
+ * `createRequire` loads. It travels as files, with the files that it imports. Data, which may be secret, does not.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { pathsDownTo, rulesBehindLink } from '../../task/shell/ignore-rules.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
@@ -35,7 +35,7 @@ const STARTS_ITSELF =
 const IMPORT = /\b(?:from|import\(?)"([^"]+)"/g;
 
 /** The folders around the module that names a path do not count as ignored: its own code travels, too. */
-function staysAtHome(path: string, isFolder: boolean, module: string): boolean {
+export function staysAtHome(path: string, isFolder: boolean, module: string): boolean {
   const isIgnored = (one: string): boolean => rulesBehindLink(one, isFolder, process.cwd(), [dirname(module)]) === null;
   return isIgnored(path) || isIgnored(realpathSync(path));
 }
@@ -54,21 +54,46 @@ function scriptsSpelledBy(path: string): string[] {
   return SCRIPT.test(path) ? [path] : [];
 }
 
-/** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
-export function matchesOf(module: string, request: Request): string[] {
+interface Computed {
+  /** The literal start of the request, up to its last slash, and the folder that it means. */
+  readonly prefix: string;
+  readonly folder: string;
+  readonly pattern: RegExp;
+  /** A request such as `./${name}` says too little to bundle the JSON files of a whole project, or ignored scripts. */
+  readonly isSpecific: boolean;
+}
+
+/** Null unless the request is relative and computed, and its folder exists. */
+function computedOf(module: string, request: Request): Computed | null {
   const [start = ''] = request;
-  if (request.length === 1 || !/^\.\.?\//.test(start)) return [];
+  if (request.length === 1 || !/^\.\.?\//.test(start)) return null;
 
   const prefix = start.slice(0, start.lastIndexOf('/') + 1);
   const folder = resolve(dirname(module), prefix);
-  if (!existsSync(folder)) return [];
+  if (!existsSync(folder)) return null;
 
   const literals = request.map((part) => part.replace(/[^\w/]/g, '\\$&'));
   const source = literals.reduce((all, part) => `${all}${all.endsWith('/') ? '.*' : '[^/]*'}${part}`);
   const pattern = new RegExp(String.raw`^${source}(?:(?:/index)?\.\w+)?$`);
+  return { prefix, folder, pattern, isSpecific: /[^./]/.test(request.join('')) };
+}
 
-  // A request such as `./${name}` says too little to send the JSON files of a whole project, or ignored scripts.
-  const isSpecific = /[^./]/.test(request.join(''));
+/** The JSON files that a request may mean, but `matchesOf` leaves out. Each travels only when it is loaded. */
+function lateMatchesOf(module: string, request: Request): string[] {
+  const computed = computedOf(module, request);
+  if (computed === null || computed.isSpecific || staysAtHome(computed.folder, true, module)) return [];
+
+  const { prefix, folder, pattern } = computed;
+  const names = filesIn(folder).filter((name) => name.endsWith('.json') && pattern.test(prefix + name));
+  return names.map((name) => join(folder, name));
+}
+
+/** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
+export function matchesOf(module: string, request: Request): string[] {
+  const computed = computedOf(module, request);
+  if (computed === null) return [];
+
+  const { prefix, folder, pattern, isSpecific } = computed;
   const dataName = request.at(-1)!.endsWith('.txt') ? /\.(?:txt|json)$/ : /\.json$/;
 
   // Generated code is often ignored. A pattern that excludes the script whatever name is computed (`gen/*`, `*.js`)
@@ -86,9 +111,34 @@ export class NamedFiles {
   readonly paths = new Set<string>();
   /** The packages that the files import, each with the folder whose `node_modules` has it. */
   readonly packages: (Package & { readonly home: string })[] = [];
+  /** The files that are named by a path, and so may be started. */
+  readonly started = new Set<string>();
+  readonly lateFiles = new Set<string>();
+  /** By file, the paths of the files and the names of the packages that it imports. */
+  private readonly imports = new Map<string, string[]>();
 
-  /** `onScript` gets each script that travels. */
-  constructor(private readonly onScript: (path: string, text: string) => void) {}
+  /** `onScript` gets each script that travels. `servesOnDemand` false: late files travel, but none from subfolders. */
+  constructor(
+    private readonly onScript: (path: string, text: string) => void,
+    private readonly servesOnDemand: boolean,
+  ) {}
+
+  /** The names of the packages that one of the files needs. */
+  packagesOf(path: string): string[] {
+    // The loop also visits the files that it adds.
+    const all = new Set([path]);
+    for (const one of all) for (const imported of this.imports.get(one) ?? []) all.add(imported);
+    return [...all].filter((one) => !isAbsolute(one));
+  }
+
+  noteComputed(module: string, requests: readonly Request[]): void {
+    for (const request of requests) {
+      for (const path of lateMatchesOf(module, request)) {
+        if (this.servesOnDemand) this.lateFiles.add(path);
+        else if (dirname(path) === computedOf(module, request)!.folder) this.paths.add(path);
+      }
+    }
+  }
 
   /** Adds what a bundled file names. */
   async note(module: string, text: string): Promise<void> {
@@ -100,38 +150,45 @@ export class NamedFiles {
   }
 
   private async addPaths(module: string, code: string): Promise<void> {
-    if (STARTS_ITSELF.test(code)) await this.add(module, module);
+    const paths = STARTS_ITSELF.test(code) ? [await this.add(module, module)] : [];
 
     for (const { index, 0: whole, 1: parts = '' } of PATHS.flatMap((form) => [...code.matchAll(form)])) {
       const path = join(dirname(module), ...parts.split('","'));
       const isLoaded = whole.startsWith('require.') || BEFORE_LOADED.test(code.slice(Math.max(0, index - 60), index));
-      if (isLoaded) await this.addRequest(module, path);
-      else if (CODE.test(path)) await this.add(module, path);
+      if (isLoaded) paths.push(await this.addRequest(module, path));
+      else if (CODE.test(path)) paths.push(await this.add(module, path));
     }
+    for (const path of paths) if (path !== null && SCRIPT.test(path)) this.started.add(path);
   }
 
-  private async addRequest(module: string, request: string): Promise<void> {
-    if (isBuiltin(request)) return;
+  /** Returns the path of the file or the name of the package; null if it stays. */
+  private async addRequest(module: string, request: string): Promise<string | null> {
+    if (isBuiltin(request)) return null;
 
     const name = packageNameOf(request);
     const folder = name === null ? '' : folderOf(name, dirname(module));
     if (name !== null && folder !== '') {
       const home = pathsDownTo(dirname(module)).findLast((one) => existsSync(join(one, 'node_modules', name)))!;
       this.packages.push({ name, folder, home });
-      return;
+      return name;
     }
 
     const path = orElse(() => createRequire(module).resolve(request), '');
-    if (CODE.test(path) || path.endsWith('.json')) await this.add(module, path);
+    return CODE.test(path) || path.endsWith('.json') ? this.add(module, path) : null;
   }
 
-  private async add(module: string, path: string): Promise<void> {
-    if (this.paths.has(path) || packageOf(path) !== null || !orElse(() => statSync(path).isFile(), false)) return;
-    if (staysAtHome(path, false, module)) return;
+  /** Returns the path; null if the file stays. */
+  private async add(module: string, path: string): Promise<string | null> {
+    if (this.paths.has(path)) return path;
+    if (packageOf(path) !== null || !orElse(() => statSync(path).isFile(), false)) return null;
+    if (staysAtHome(path, false, module)) return null;
 
     this.paths.add(path);
-    if (!SCRIPT.test(path)) return;
+    if (SCRIPT.test(path)) await this.follow(path);
+    return path;
+  }
 
+  private async follow(path: string): Promise<void> {
     // The nearest manifest says whether a script is an ES module, and resolves its requests that begin with `#`.
     const manifests = pathsDownTo(dirname(path)).map((folder) => join(folder, 'package.json'));
     await this.add(path, manifests.findLast((one) => existsSync(one)) ?? '');
@@ -147,6 +204,13 @@ export class NamedFiles {
       ...loaded.flatMap((request) => (request.length === 1 ? request : matchesOf(path, request))),
       ...(resolvesLate(code) ? lateRequests(code) : []),
     ];
-    for (const request of new Set(requests)) await this.addRequest(path, request);
+    this.noteComputed(path, loaded);
+
+    const imports: string[] = [];
+    for (const request of new Set(requests)) {
+      const imported = await this.addRequest(path, request);
+      if (imported !== null) imports.push(imported);
+    }
+    this.imports.set(path, imports);
   }
 }

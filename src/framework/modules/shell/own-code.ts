@@ -3,6 +3,7 @@
  *
  * - A computed `require` or `import` finds the bundled files that it may mean, and else those beside the file's place.
  * - CommonJS that is not strict stays so. A bundle is an ES module, so it has such a file as a text that Node compiles.
+ * - Functions keep their text.
  *
  * The added code needs only the bundle's banner, since clients and older drivers load bundles, too. It precedes the
  * file in its first line, so lines keep their numbers.
@@ -11,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { orElse } from '../../../base/or-else.js';
 import { assignedNames, type Callee, isStrict, type Load, loadsIn } from './code-loads.js';
+import { withMarks } from './function-marks.js';
 import { matchesOf } from './named-files.js';
 import { isCommonJs } from './package-folders.js';
 import { TEXT_FILE_PREFIX } from './stack-mapper.js';
@@ -109,22 +111,25 @@ interface OwnCodeOptions {
   readonly bundlesMatches: boolean;
   /** Whether any of the user's files deletes from `require.cache`. Others may resolve the key for it. */
   readonly clearsCache: boolean;
+  /** Whether whoever loads the bundle calls `useOriginalTexts`. */
+  readonly keepsTexts: boolean;
 }
 
-/** The result may need `placeStatement`. */
+/** The result may need the statement that defines `__metePlace`. */
 export async function ownCode(path: string, given: string, project: OwnCodeOptions): Promise<string> {
   const takesMatches = project.bundlesMatches;
   const source = given.replace(/^\uFEFF?#!/, '//');
   const isScript = /\.c?js$/.test(path) && orElse(() => Boolean(compileFunction(source)) && isCommonJs(path), false);
   const isSloppy = isScript && !isStrict(source);
-  const text = isSloppy ? source.replace(MODULE_REQUIRE, 'require') : source;
+  const unmarked = { text: isSloppy ? source.replace(MODULE_REQUIRE, 'require') : source, registration: '' };
+  const { text, registration } = isSloppy || !project.keepsTexts ? unmarked : withMarks(path, source);
 
   const usesCache = isScript && project.clearsCache && /\brequire\.(?:cache|resolve)\b/.test(text);
   const loads = await loadsIn(path, text, isSloppy || usesCache ? 'all' : 'late');
   const imports = loads.filter(({ callee }) => callee === 'import');
   const has = (start: Callee): boolean => loads.some(({ callee }) => callee.startsWith(start));
 
-  const parts: string[] = [];
+  const parts = [registration];
   if (isScript) parts.push(`globalThis.meteShareModule?.(${JSON.stringify(pathToFileURL(path).href)}, module);`);
   if (isSloppy && !MAY_REACH_REQUIRE.test(text)) {
     parts.push(`var ${REPLACEMENTS.require} = require;`);

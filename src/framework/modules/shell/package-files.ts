@@ -1,17 +1,39 @@
 /** The files of the packages that travel with a bundle. */
+import { readFileSync, realpathSync } from 'node:fs';
+import { relative, sep } from 'node:path';
 import { errorMessage, invalid } from '../../../base/errors.js';
+import { pathOf } from '../../../base/file-names.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { PACKAGES_FOLDER } from '../worker/sent-code.js';
 import { packageOf } from './package-folders.js';
 
+/** The files and folders in which tools keep credentials. */
+const SECRET =
+  /^(?:\.env(?:\.(?![cm]?[jt]s$).+)?|\.(?:envrc|npmrc|yarnrc\.yml|netrc|pgpass|git-credentials|ssh|aws)|id_(?:rsa|ecdsa|ed25519)|.+\.(?:p12|pfx))$/;
+
+/** Of a file in a linked package, which is a folder of the user's project. A link counts as its target, too. */
+function isSecret(folder: string, path: string): boolean {
+  const paths = [path, realpathSync(pathOf(path))];
+  if (
+    paths.some((one) =>
+      relative(folder, one)
+        .split(sep)
+        .some((name) => SECRET.test(name)),
+    )
+  )
+    return true;
+
+  return /\.(?:pem|key)$/.test(path) && readFileSync(pathOf(path), 'latin1').includes('PRIVATE KEY-----');
+}
+
 /** `place`: its path, which begins with `node_modules/`. Throws MeteError INVALID_ARGUMENT. */
 export function* filesOfPackage(folder: string, place: string): Generator<TreeEntry> {
+  const isLinked = packageOf(`${folder}/`) === null;
   const walk = new TreeWalk({
     base: process.cwd(),
     keepsLinks: false,
-    // A linked package is a folder of the user's project, and may have files such as `.env`.
-    ignored: packageOf(`${folder}/`) === null ? 'left-out' : 'sent',
+    ignored: isLinked ? 'left-out' : 'sent',
     // The packages in it have their own places.
     omits: (name) => name === `${place}/node_modules` || name.endsWith('/.git'),
     onUnreadable: (_path, error) => {
@@ -20,7 +42,9 @@ export function* filesOfPackage(folder: string, place: string): Generator<TreeEn
   });
 
   try {
-    for (const entry of walk.entriesOf(folder, place)) if (entry.kind === 'file') yield entry;
+    for (const entry of walk.entriesOf(folder, place)) {
+      if (entry.kind === 'file' && !(isLinked && isSecret(folder, entry.path))) yield entry;
+    }
   } catch (cause) {
     throw invalid('package', folder, errorMessage(cause), 'check its permissions, or install it again', cause);
   }

@@ -3,34 +3,30 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { defined } from '../../../base/defined.js';
+import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 import { pinOptions } from '../../../platform/tls/pinned.js';
 import type { FileServer, SharedFiles } from '../../task/shell/file-server.js';
 import { END_OF_ARCHIVE, tarEntry } from '../../task/shell/tar-stream.js';
 import { generatedEntry } from '../../task/shell/tree-entry.js';
+import type { ClientAddress } from '../worker/client-address.js';
 import { frameReader } from '../worker/frames.js';
-import { HOOKS_FILE, INSTALLED_ENTRY, type PackageSource, platformName } from '../worker/sent-code.js';
+import { INSTALLED_ENTRY, platformName, type Wanted } from '../worker/sent-code.js';
 import type { OnDemand, Placed } from './bundle-packages.js';
-import { bodyOf, bundleWorker } from './bundle.js';
-import { loadEsbuild } from './esbuild-package.js';
+import { hookEntries } from './bundle.js';
 import { forExecutors } from './package-files.js';
 
 export interface SharedPackages extends Pick<SharedFiles, 'uris'> {
-  readonly source?: PackageSource | undefined;
+  readonly source?: ClientAddress | undefined;
 }
 
-function* archiveOf(onDemand: OnDemand, name: string): Generator<Uint8Array> {
-  if (!onDemand.names.includes(name)) return;
+function* archiveOf(onDemand: OnDemand, request: Buffer): Generator<Uint8Array> {
+  const shipment = onDemand.shipmentOf(parseLimitedJson(request.toString(), MAX_VALUES.item) as Wanted);
+  if (shipment === null) return;
 
-  const { files, installed } = onDemand.shipmentOf(name);
+  const { files, installed } = shipment;
   for (const file of files) yield* tarEntry(file);
   yield* tarEntry(generatedEntry(INSTALLED_ENTRY, JSON.stringify({ installed, platform: platformName() })));
   yield END_OF_ARCHIVE;
-}
-
-/** CommonJS, for `--require`. `--import` would change how Node loads a program, and old versions reject it. */
-async function hooksCode(): Promise<string> {
-  const { code } = await bundleWorker('framework/modules/worker/package-hooks');
-  return (await loadEsbuild().transform(bodyOf(code), { format: 'cjs', banner: "'use strict';" })).code;
 }
 
 export class PackageServer {
@@ -42,15 +38,14 @@ export class PackageServer {
   async share(server: FileServer, { files, onDemand }: Pick<Placed, 'files' | 'onDemand'>): Promise<SharedPackages> {
     if (onDemand === undefined) return { uris: (await server.share(forExecutors(files))).uris };
 
-    const { uris } = await server.share(forExecutors([...files, generatedEntry(HOOKS_FILE, await hooksCode())]));
+    const { uris } = await server.share(forExecutors([...files, ...(await hookEntries(onDemand))]));
 
     const path = `/packages/${randomBytes(16).toString('hex')}`;
     const base = server.secretUrlOf('/');
-    const { names, hasImports } = onDemand;
     this.offered.set(path, onDemand);
     return {
       uris,
-      source: { url: new URL(path, base).href, ...defined({ ca: pinOptions(base).ca }), names, hasImports },
+      source: { url: new URL(path, base).href, ...defined({ ca: pinOptions(base).ca }) },
     };
   }
 
@@ -63,10 +58,10 @@ export class PackageServer {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  /** A thread sends one frame with a name, and gets an archive. It notices a failure by the missing last entry. */
+  /** A thread sends one frame with what it wants, and gets an archive. It notices a failure by the missing last entry. */
   private accept(socket: Socket, onDemand: OnDemand): void {
-    const read = frameReader((_type, _number, name) => {
-      pipeline(archiveOf(onDemand, name.toString()), socket).catch(() => socket.destroy());
+    const read = frameReader((_type, _number, request) => {
+      pipeline(archiveOf(onDemand, request), socket).catch(() => socket.destroy());
     });
 
     this.sockets.add(socket);

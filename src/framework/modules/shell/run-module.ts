@@ -38,11 +38,15 @@ import { type ModuleOutcome, threwError } from './module-outcome.js';
 import { executeModule } from './drive-module.js';
 import { type ModuleServer, startModuleServer } from './module-server.js';
 import type { RunnerPiece } from '../worker/module-wire.js';
-import type { PackageSource } from '../worker/sent-code.js';
+import type { ClientAddress } from '../worker/client-address.js';
+import { ownPlaceVariables, placeVariables } from '../worker/sent-places.js';
 import { encodeValue } from '../worker/values.js';
 import { errorDetails, inputDetails } from './failure-details.js';
+import { withFileHint } from './missing-file.js';
 import { PackageServer } from './package-server.js';
+import { withConditions, withZone } from './program-settings.js';
 import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
+import { filesOfModule, isCarried, type SentFiles } from './sent-files.js';
 import { thrownText } from './stack-mapper.js';
 
 /** Where agents reach this process. */
@@ -55,6 +59,8 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly options?: Readonly<Record<string, unknown>>;
   /** Files, directories, glob patterns. */
   readonly inputs?: readonly string[];
+  /** Files and folders for the working directory of its tasks. */
+  readonly files?: readonly string[];
   /** Of inputs that are copies from another machine. */
   readonly inputOrigin?: InputOrigin;
   /** Gets warnings about inputs that `.meteignore` names. Absent: its rules do not apply. */
@@ -107,6 +113,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
   const masters = createMasterSource(given.masters, given.sessionTimeoutMs, given.tls);
   makeFolderFor('out', given.out);
   checkOutputs({ out: given.out });
+  const files = filesOfModule(given.files ?? [], given.onIgnored);
   const directory = makeTemporaryDirectory('mete-job-');
   const links = new RunnerLinks(given.onOutput ?? ((_stream, bytes) => process.stderr.write(bytes)));
   const packages = new PackageServer();
@@ -144,7 +151,9 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const task = { ...spec, resources: { cpus, mem, ...spec.resources } };
     const job = { name: module.name, sha256: code.sha256, bytes: code.bytes.length, url: server.codeUrl };
     const limits = { memoryMb: task.resources.mem, timeoutMs: 0 };
-    const { uris, source } = await packages.share(server, bundle);
+    const { uris: ofPackages, source } = await packages.share(server, bundle);
+    const uris = [...ofPackages, ...(await server.share(files?.entries ?? [])).uris];
+    const env = executorVariables(given, bundle, files);
     const encode = taskEncoder({ job, options, limits }, work, inputs, server, links, source);
     state = createModule({
       scheduler: {
@@ -154,10 +163,10 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       },
       name: module.name,
       task,
-      executor: executorOf(uris.length === 0 ? task : { ...task, uris }, module.name, EXECUTOR_MEM_MB),
+      executor: executorOf({ ...task, env, ...(uris.length > 0 && { uris }) }, module.name, EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,
-      describeFailure: failureDescriber(bundle, work, inputs, links),
+      describeFailure: failureDescriber(bundle, work, inputs, links, files),
       ...givenConfig(given),
     });
     return await executeModule(state, {
@@ -183,6 +192,16 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     await server?.close();
     await rm(directory, { recursive: true, force: true });
   }
+}
+
+function executorVariables(
+  { task, files: paths = [] }: RunModuleOptions,
+  { packages }: ModuleBundle,
+  files: SentFiles | undefined,
+): Readonly<Record<string, string>> {
+  const env = withZone(packages.key === '' ? task?.env : withConditions(task?.env));
+  if (files === undefined) return env;
+  return { ...env, ...(isCarried(paths) ? ownPlaceVariables() : placeVariables(files, packages)) };
 }
 
 function transportToMaster(
@@ -264,7 +283,7 @@ function taskEncoder(
   inputs: readonly InputFile[],
   server: ModuleServer,
   links: RunnerLinks,
-  source: PackageSource | undefined,
+  source: ClientAddress | undefined,
 ): ModuleConfig['encodeTask'] {
   const { codeUrl } = server;
   const addresses = {
@@ -291,11 +310,12 @@ function failureDescriber(
   work: Work<unknown>,
   inputs: readonly InputFile[],
   links: RunnerLinks,
+  sent: SentFiles | undefined,
 ): NonNullable<ModuleConfig['describeFailure']> {
   return (message, { from, to }, taskId) => {
     const { thrown, input = -1 } = links.takeFailure(taskId) ?? {};
     const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
     const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];
-    return [mapStack(message), ...details].join('\n  ');
+    return [withFileHint(mapStack(message), thrown, { name: '--file', sent }), ...details].join('\n  ');
   };
 }

@@ -1,9 +1,8 @@
 /**
- * The dependencies of the user's project that code names only at run time, such as the locale of a library or the
- * transport of a logger. No bundler can follow such a name, so threads fetch them on demand. Those that the code
- * mentions travel at once.
+ * The packages that code names only at run time, such as the locale of a library or the transport of a logger. No bundler
+ * can follow such a name, so threads fetch them on demand. The text of the code only suggests which to send ahead.
  */
-import { dirname } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import { MIB } from '../../../base/size.js';
@@ -25,18 +24,19 @@ const WITHIN = new RegExp(String.raw`\s*['"\x60]${NAME}\/`, 'y');
 /** A string that begins as the name of a package, outside of an import that the bundler follows. */
 const MENTION = new RegExp(String.raw`['"\x60](?<!(?:from|import|require)[ (]?.)${NAME}['"\x60/]`, 'g');
 
-/** Code that a thread or fork runs may come with the option `files`, and import any dependency. */
-const STARTS_CODE = /\bnew (?:\w+\.)?Worker\(|\bfork\)?\(/;
-/** A load by a computed path, which may lead to such code, too. */
-const COMPUTED_PATH = new RegExp(String.raw`${LOAD}\s*(?:\x60\.[^\x60]*\$\{|(['"])\.[^'"]*\1\s*\+)`);
+/** Every way to a loader or a package that the bundler does not follow. Code without one needs no hooks, which cost each thread time. */
+const REACHES_LOADER = [
+  /\b(?:require\b|import\s*(?=\())(?!\s*\(\s*(?:'[^'\n]*'|"[^"\n]*")\s*\))/,
+  /\bimport\.meta\b(?!\.(?:url|dirname|filename)\b)|\bmodule(?:\[|\.constructor\b)|\bgetBuiltinModule\b/,
+  /['"`](?:node:)?(?:module|worker_threads|child_process|cluster)['"`]/,
+  /['"`/]node_modules['"`/]/,
+];
 
-/** Code that builds a path into `node_modules` looks for packages by itself, so no hook can fetch them. */
-const SEARCHES = /[[,+]\s*['"`][./]*node_modules['"`/]/;
 /** Programs other than forks have no hooks. */
 const STARTS_PROGRAMS = /['"`](?:node:)?child_process['"`]/;
 
 /** Packages with all that they depend on. */
-function withDependencies(packages: readonly Package[]): Package[] {
+export function withDependencies(packages: readonly Package[]): Package[] {
   const names = new Map(packages.map(({ name, folder }) => [folder, name]));
   for (const one of names.keys()) for (const [name, folder] of dependenciesOf(one)) names.set(folder, name);
   return [...names].map(([folder, name]) => ({ name, folder }));
@@ -58,6 +58,11 @@ function isSmall(folder: string): boolean {
   return true;
 }
 
+export function isOfMete(path: string): boolean {
+  const library = findPackageFolder();
+  return library !== null && ['src', 'dist'].some((name) => path.startsWith(join(library, name, sep)));
+}
+
 export class RunTimeNames {
   /** By folder, the packages that the user's code is known to load. */
   private readonly certain = new Map<string, string>();
@@ -66,39 +71,36 @@ export class RunTimeNames {
   /** By directory, the project around it. Finding that reads a manifest in each folder on the way. */
   private readonly projects = new Map<string, string | null>();
   /** The folders of the installed packages whose code the bundler has reached. */
-  private readonly reached = new Set<string>();
+  readonly reached = new Set<string>();
   /** Whose code computes the whole name of a package. */
   private readonly computing = new Set<'project' | 'package'>();
-  /** Whether the project runs code that the bundler cannot see. */
-  private runsUnseenCode = false;
-  private mayBypassHooks = false;
-  /** Whether an `import` may name a package at run time, not only a `require`. */
-  hasImports = false;
+  /** Those of all files that the bundler has reached. */
+  readonly directories = new Set<string>();
+  reachesLoader = false;
+  private startsPrograms = false;
 
   /** `servesOnDemand` false: the client does not stay, so likely packages travel at once. */
   constructor(private readonly servesOnDemand: boolean) {}
 
   note(path: string, text: string): void {
+    if (isOfMete(path)) return;
+
     const owner = packageOf(path);
     if (owner !== null) this.reached.add(owner.folder);
     const project = owner === null ? this.projectOf(dirname(path)) : null;
     if (project !== null && project === findPackageFolder()) return;
 
+    this.directories.add(dirname(path));
+    this.reachesLoader ||= REACHES_LOADER.some((pattern) => pattern.test(text));
+
     for (const load of text.matchAll(COMPUTED)) {
       WITHIN.lastIndex = load.index + load[0].length;
       const [, name] = WITHIN.exec(text) ?? [];
-      this.hasImports ||= name === undefined && load[0].startsWith('import');
       if (name === undefined) this.computing.add(owner === null ? 'project' : 'package');
       else this.certain.set(folderOf(name, dirname(path)), name);
     }
-    this.mayBypassHooks ||= SEARCHES.test(text) || STARTS_PROGRAMS.test(text);
+    this.startsPrograms ||= STARTS_PROGRAMS.test(text);
     if (owner !== null) return;
-
-    const startsCode = STARTS_CODE.test(text);
-    if (startsCode || COMPUTED_PATH.test(text)) {
-      this.runsUnseenCode = true;
-      this.hasImports ||= startsCode || /\bimport\(/.test(text);
-    }
 
     if (resolvesLate(text)) for (const { name, folder } of latePackages(path, text)) this.certain.set(folder, name);
     if (project === null) return;
@@ -120,20 +122,16 @@ export class RunTimeNames {
       }
 
       // A plugin that arrives later must share its dependencies with the bundle.
-      const plugins = this.onDemand().filter(({ name, folder }) => needed.has(name) && !this.reached.has(folder));
+      const plugins = Array.from(this.servesOnDemand ? needed : [], ([name, folder]) => ({ name, folder })).filter(
+        ({ name, folder }) => name !== 'mete' && !this.reached.has(folder),
+      );
       yield* withDependencies(plugins).filter(({ folder }) => this.reached.has(folder));
     }
   }
 
-  /** Those that a thread may fetch. A linked package is the user's, and may be private. */
-  onDemand(): Package[] {
-    if (!this.servesOnDemand || (this.computing.size === 0 && !this.runsUnseenCode)) return [];
-
-    return [...this.mentions.keys()]
-      .sort()
-      .flatMap((project) => [...dependenciesOf(project, true)])
-      .map(([name, folder]) => ({ name, folder }))
-      .filter(({ name, folder }) => name !== 'mete' && packageOf(`${folder}/`) !== null);
+  /** The packages that the manifests of the projects name. */
+  declared(): Set<string> {
+    return new Set([...this.mentions.keys()].flatMap((project) => [...dependenciesOf(project, true).keys()]));
   }
 
   private projectOf(directory: string): string | null {
@@ -143,7 +141,7 @@ export class RunTimeNames {
 
   /** A plugin is a dependency that nothing imports. One that the project imports and also names must not exist twice. */
   private isLikely(folder: string): boolean {
-    const mustGuess = !this.servesOnDemand || this.mayBypassHooks;
+    const mustGuess = !this.servesOnDemand || this.startsPrograms;
     const isCandidate = this.reached.has(folder) ? this.computing.has('project') : mustGuess;
     return isCandidate && packageOf(`${folder}/`) !== null && orElse(() => isSmall(folder), false);
   }

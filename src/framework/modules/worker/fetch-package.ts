@@ -1,4 +1,4 @@
-/** Fetches a package from the client (package-server.ts), with the dependencies that the sandbox lacks. */
+/** Fetches packages and files from the client (package-server.ts), with the dependencies that the sandbox lacks. */
 import {
   closeSync,
   existsSync,
@@ -16,7 +16,7 @@ import { type ByteSource, tarEntries } from '../../../containers/archive/tar-ent
 import { type ClientAddress, connectTo } from './client-address.js';
 import { writeFrames } from './frames.js';
 import { installationsOf, useInstallations } from './load-code.js';
-import { INSTALLED_ENTRY, type SentPackages } from './sent-code.js';
+import { INSTALLED_ENTRY, OWN_FOLDER, type SentPackages, type Wanted } from './sent-code.js';
 
 const TOP_PLACE = /^node_modules\/(?:@[^/]+\/)?[^/]+/;
 /** A paused client responds when it goes on. */
@@ -51,14 +51,14 @@ function moveUnlessPresent(from: string, to: string): void {
 }
 
 /** A package appears in `root` whole, and after its dependencies. */
-export async function fetchPackage(address: ClientAddress, name: string, root: string): Promise<void> {
+export async function fetchInto(root: string, address: ClientAddress, wanted: Wanted): Promise<void> {
   const socket = await connectTo(address, NO_TIMEOUT);
   const folder = mkdtempSync(join(root, 'fetch-'));
 
   try {
-    writeFrames(socket, [[0, 0, Buffer.from(name)]]);
+    writeFrames(socket, [[0, 0, Buffer.from(JSON.stringify(wanted))]]);
     const names = await unpack(socket, folder);
-    if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read the package');
+    if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read it');
 
     const sent = JSON.parse(readFileSync(join(folder, INSTALLED_ENTRY), 'utf8')) as SentPackages;
     const installations = installationsOf(sent);
@@ -66,6 +66,11 @@ export async function fetchPackage(address: ClientAddress, name: string, root: s
 
     const places = new Set([...names, ...installations.keys()].flatMap((one) => TOP_PLACE.exec(one) ?? []));
     for (const place of [...places].reverse()) moveUnlessPresent(join(folder, place), join(root, place));
+
+    for (const name of wanted.files.map((path) => OWN_FOLDER + path)) {
+      mkdirSync(dirname(join(root, name)), { recursive: true });
+      renameSync(join(folder, name), join(root, name));
+    }
   } finally {
     socket.destroy();
     rmSync(folder, { recursive: true, force: true });

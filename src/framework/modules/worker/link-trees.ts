@@ -1,8 +1,9 @@
 /** Builds the trees of links in which sent-places.ts puts modules. */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { nameOf, pathOf } from '../../../base/file-names.js';
+import { orElse } from '../../../base/or-else.js';
 import { PACKAGES_FOLDER } from './sent-code.js';
 
 function linkFile(from: string, to: string): void {
@@ -33,4 +34,12 @@ export function linkTree(from: string, to: string): void {
   } catch (error) {
     if (!['EEXIST', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
+}
+
+/** Gives a folder the packages of `root`: an `import` does not look in NODE_PATH. A sent `node_modules` stays. */
+export function linkPackages(root: string, folder: string): void {
+  const packages = join(root, 'node_modules');
+  if (!fs.existsSync(packages)) return;
+
+  orElse(() => fs.symlinkSync(relative(folder, packages), join(folder, 'node_modules')), undefined);
 }

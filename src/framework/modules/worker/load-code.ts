@@ -2,23 +2,24 @@
  * Loads a bundle in a worker thread. The bundle gets a folder in the sandbox, with a link in node_modules for each
  * package that was left out of it, so Node resolves these as usual.
  */
-import { randomUUID } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
+import type { ClientAddress } from './client-address.js';
+import { useOriginalTexts } from './original-texts.js';
+import { withRealPaths } from './real-paths.js';
 import {
-  HOOKS_FILE,
   type InstalledPackage,
   OWN_FOLDER,
   PACKAGES_FOLDER,
-  type PackageSource,
   platformName,
   type SentCode,
   type SentPackages,
 } from './sent-code.js';
 import { currentSandbox, useSentPlaces } from './sent-places.js';
+import { useHooks } from './use-hooks.js';
 
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
@@ -101,31 +102,21 @@ function placePackages(sandbox: string, packages: SentPackages): string {
   return folder;
 }
 
-/** Installs package-hooks.ts in this thread, and in its threads and forks. */
-function usePackageSource(sandbox: string, source: PackageSource): void {
-  const preload = join(sandbox, PACKAGES_FOLDER, 'preload.cjs');
-  const install = `require('./${HOOKS_FILE}').default.install(${JSON.stringify(source)}, __filename)`;
-
-  // Other threads may be reading the file. A fork may bring a Node that is too old for the hooks.
-  const partial = `${preload}.${randomUUID()}`;
-  writeFileSync(partial, `if (parseInt(process.versions.node) >= 18) ${install};\n`);
-  renameSync(partial, preload);
-  createRequire(preload)(preload);
-}
-
 /** Resolves to the default export of the bundle. */
 export async function loadCode(
   { sha256, bytes, packages }: SentCode,
-  source: PackageSource | undefined,
+  address: ClientAddress | undefined,
   warn?: (text: string) => void,
 ): Promise<unknown> {
   const sandbox = currentSandbox();
-  const folder = placePackages(sandbox, packages);
-  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages, warn);
-  if (source !== undefined) usePackageSource(sandbox, source);
+  const root = join(sandbox, PACKAGES_FOLDER);
+  const folder = withRealPaths(() => placePackages(sandbox, packages));
+  const places = withRealPaths(() => useSentPlaces(sandbox, join(root, OWN_FOLDER), packages, { warn }));
+  useOriginalTexts();
 
   const file = join(folder, `${sha256}.mjs`);
   writeFileSync(file, bytes!);
+  if (address !== undefined) useHooks({ ...places, root, address }, file, Buffer.from(bytes!).toString());
   try {
     return ((await import(pathToFileURL(file).href)) as { default: unknown }).default;
   } finally {

@@ -1,11 +1,11 @@
 /** What a framework and the runner of its module (module-runner.ts) exchange. Both have the same version. */
 import type { ClientAddress } from './client-address.js';
-import type { PackageSource } from './sent-code.js';
 
 /** The piece of a task, as executors see it. */
 export interface RunnerPiece extends ClientAddress {
   readonly taskId: string;
-  readonly source?: PackageSource;
+  /** Where the thread fetches on demand. */
+  readonly source?: ClientAddress;
   /** The module's piece, encoded as values.ts does. */
   readonly value: Uint8Array;
 }

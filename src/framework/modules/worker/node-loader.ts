@@ -11,12 +11,16 @@ interface Resolved {
   readonly shortCircuit?: boolean;
 }
 
+interface ResolveOptions {
+  readonly paths?: readonly string[];
+}
+
 type Resolve = (request: string, context: ImportContext) => Resolved | Promise<Resolved>;
 export type ResolveHook = (request: string, context: ImportContext, next: Resolve) => Resolved | Promise<Resolved>;
 
 /** Older versions of Node lack the functions for hooks, and no hook of theirs sees a `require.resolve`. */
 export interface Loader {
-  _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: object) => string;
+  _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: ResolveOptions) => string;
   _nodeModulePaths(folder: string): string[];
   prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };
   register?(url: string): void;

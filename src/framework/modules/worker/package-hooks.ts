@@ -1,161 +1,114 @@
 /**
- * Fetches a dependency of the user's project when code first names it, so the call goes on and need not run again.
+ * Fetches a package of the user's project when code first loads it, so the call goes on and need not run again.
  *
  * The bundle of this file lies beside `node_modules` in the sandbox. A thread that installs the hooks passes
- * them on to its own threads and forks. `require` cannot wait for a promise, so another thread does the download.
+ * them on to its own threads and forks.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import Module, { isBuiltin, syncBuiltinESMExports } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import threads, { type MessagePort, type WorkerOptions } from 'node:worker_threads';
-import { errorMessage } from '../../../base/errors.js';
-import { postFetchNotice } from './fetch-notices.js';
+import threads from 'node:worker_threads';
+import { hookFiles, pathIn } from './file-hooks.js';
 import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
-import { HOOKS_FILE, packageNameOf, type PackageSource } from './sent-code.js';
+import { download, hooksUrl, moduleWith, OnDemand } from './on-demand.js';
+import { withRealPaths } from './real-paths.js';
+import { type HookSettings, packageNameOf, PRELOAD_FILE } from './sent-code.js';
+import { SentCopies } from './sent-copies.js';
+import { ENTRY, hookStarts } from './start-hooks.js';
 
-interface Source extends PackageSource {
-  /** The folder in the sandbox that has `node_modules`. */
-  readonly root: string;
-}
-
-interface Download {
-  readonly source: Source;
-  readonly name: string;
-  /** Gets the message of an error. */
-  readonly port: MessagePort;
-  readonly ended: Int32Array;
-}
+type Script = readonly [file: string, code: string];
 
 const loader = Module as unknown as Loader;
-const { Worker } = threads;
-/** The key under which a thread finds its first argument of `new Worker`: a path, a URL or code. */
-const ENTRY = 'mete.entry';
+const PATH_REQUEST = /^(?:\.{0,2}\/|\.\.?$|file:)/;
 
-function hooksUrl({ root }: Source): string {
-  return pathToFileURL(join(root, HOOKS_FILE)).href;
-}
-
-/** A module that has the default export of this one as `own`. */
-function moduleWith(source: Source, code: string): URL {
-  const text = `import hooks from ${JSON.stringify(hooksUrl(source))}; const own = hooks.default; ${code}`;
-  return new URL(`data:text/javascript,${encodeURIComponent(text)}`);
-}
-
-async function download(): Promise<void> {
-  const { source, name, port, ended } = threads.workerData as Download;
-
-  // Most threads and forks fetch nothing, and need not load HTTP.
-  await import('./fetch-package.js')
-    .then(({ fetchPackage }) => fetchPackage(source, name, source.root))
-    .catch((error: unknown) => port.postMessage(errorMessage(error)));
-
-  Atomics.store(ended, 0, 1);
-  Atomics.notify(ended, 0);
-}
-
-function isSent({ root }: Source, name: string): boolean {
-  return existsSync(join(root, 'node_modules', name));
-}
-
-/** It precedes Node's search, because Node remembers that a manifest was missing. */
-function fetchIfMissing(source: Source, name: string): void {
-  if (!source.names.includes(name) || isSent(source, name)) return;
-
-  const { port1, port2: port } = new threads.MessageChannel();
-  const ended = new Int32Array(new SharedArrayBuffer(4));
-  const workerData: Download = { source, name, port, ended };
-  const options = { workerData, transferList: [port], execArgv: ['--preserve-symlinks'], env: plainEnvironment() };
-  new Worker(moduleWith(source, 'await own.download();'), options).unref();
-
-  const startMs = performance.now();
-  postFetchNotice(null);
-  Atomics.wait(ended, 0, 0);
-  postFetchNotice(performance.now() - startMs);
-
-  const failure = threads.receiveMessageOnPort(port1);
-  if (failure !== undefined) throw new Error(`cannot fetch the package ${name}: ${String(failure.message)}`);
-}
-
-/** The user's preloads have no part in a download, and their failure would leave its caller waiting. */
-function plainEnvironment(): NodeJS.ProcessEnv {
-  return { ...process.env, NODE_OPTIONS: '' };
+function hasPackage(folders: readonly string[], name: string): boolean {
+  return withRealPaths(() => folders.some((folder) => existsSync(join(folder, name))));
 }
 
 /** The package of a request; null if it names none, or one that is in a `node_modules` above the file. */
-function missingPackage({ root }: Source, request: string, file: string | null | undefined): string | null {
+function missingPackage(root: string, request: string, file: string | null | undefined): string | null {
   const name = isBuiltin(request) ? null : packageNameOf(request);
   if (name === null || typeof file !== 'string') return name;
 
   // Those above the sandbox are the agent's, and come after the sent ones.
   const paths = loader._nodeModulePaths(dirname(file));
   const end = paths.indexOf(join(root, 'node_modules'));
-  return paths.slice(0, end < 0 ? undefined : end + 1).some((path) => existsSync(join(path, name))) ? null : name;
+  return hasPackage(paths.slice(0, end < 0 ? undefined : end + 1), name) ? null : name;
 }
 
-function importHook(source: Source): ResolveHook {
+/** The URL of the sent copy that a request with a path means; else the request. */
+function importedCopy(copies: SentCopies, request: string, parentURL: string): string {
+  const base = parentURL.startsWith('file:') ? parentURL : 'file:///';
+  const url = new URL(request, base);
+  const path = pathIn(url);
+  const found = path === null ? null : copies.find(path, 'load');
+  return found === null || found === path ? request : pathToFileURL(found).href + url.search + url.hash;
+}
+
+/** Node's thread for `register` passes only the settings. */
+function importHook(
+  settings: HookSettings,
+  demand = new OnDemand(settings),
+  copies = new SentCopies(demand),
+): ResolveHook {
+  const { root } = settings;
+
   return (request, context, next) => {
-    const { parentURL = '' } = context;
-    const name = missingPackage(source, request, parentURL.startsWith('file:') ? fileURLToPath(parentURL) : null);
+    const { parentURL = '', conditions = [] } = context;
+    if (PATH_REQUEST.test(request)) {
+      return next([...conditions].includes('import') ? importedCopy(copies, request, parentURL) : request, context);
+    }
+
+    const name = missingPackage(root, request, parentURL.startsWith('file:') ? fileURLToPath(parentURL) : null);
     if (name === null) return next(request, context);
 
-    fetchIfMissing(source, name);
-    return next(request, isSent(source, name) ? { ...context, parentURL: hooksUrl(source) } : context);
+    // The fetch precedes Node's search, because Node remembers that a manifest was missing.
+    demand.fetchPackages([name]);
+    return next(request, demand.isSent(name) ? { ...context, parentURL: hooksUrl(root) } : context);
   };
 }
 
-/** Threads and forks get flags. NODE_OPTIONS would also reach programs that may not read the file, and end them. */
-function passOn(preload: string): void {
-  // A fork may have another working directory.
-  const flags = [`--require=${preload.replace(/^\/proc\/self\//, `/proc/${process.pid}/`)}`];
-  if (preload.startsWith('/proc/')) flags.push('--preserve-symlinks');
-  process.execArgv.push(...flags.filter((flag) => !process.execArgv.includes(flag)));
-
-  threads.Worker = new Proxy(Worker, {
-    construct(target, [file, options = {}]: [string | URL, WorkerOptions?], subclass): object {
-      const start = (more: WorkerOptions): object =>
-        Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
-
-      threads.setEnvironmentData(ENTRY, String(file));
-      try {
-        return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
-      } catch (error) {
-        // A thread rejects the flags that apply to its whole process, such as those of V8.
-        if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
-        return start({ execArgv: [...(options.execArgv ?? []), ...flags] });
-      }
-    },
-  });
-  syncBuiltinESMExports();
-}
-
-function hookRequire(source: Source): void {
+function hookRequire(demand: OnDemand, copies: SentCopies): void {
+  const { root, ownFolder, usesCopies } = demand.settings;
   const resolveFilename = loader._resolveFilename.bind(loader);
 
   loader._resolveFilename = (request, parent, isMain, options) => {
-    const name = missingPackage(source, request, parent?.filename);
-    if (name !== null) fetchIfMissing(source, name);
+    const file = parent?.filename ?? null;
+    if (PATH_REQUEST.test(request)) {
+      const path = resolve(options?.paths?.[0] ?? dirname(file ?? '.'), request);
+      const found = copies.find(path, 'load');
+      return resolveFilename(found === path ? request : found, parent, isMain, options);
+    }
+
+    // The sent manifest resolves such a request.
+    if (request.startsWith('#') && usesCopies && file !== null && existsSync(dirname(ownFolder + file))) {
+      const copy = Object.assign(new Module(ownFolder + file), { filename: ownFolder + file });
+      return resolveFilename(request, copy, isMain, options);
+    }
+
+    const name = missingPackage(root, request, file);
+    if (name !== null) demand.fetchPackages([name]);
 
     try {
       return resolveFilename(request, parent, isMain, options);
     } catch (error) {
       // An environment of its own lacks NODE_PATH.
-      if (name === null || !isSent(source, name)) throw error;
-      return resolveFilename(request, parent, isMain, { ...options, paths: [source.root] });
+      if (name === null || !demand.isSent(name)) throw error;
+      return resolveFilename(request, parent, isMain, { ...options, paths: [root] });
     }
   };
 }
 
 /** Whether a file has a package in an installation of the user, as on a shared file system. */
-function isInstalled({ root }: Source, request: string, file: string): boolean {
+function isInstalled(root: string, request: string, file: string): boolean {
   const name = packageNameOf(request);
-  const folders = name === null ? [] : loader._nodeModulePaths(dirname(file)).map((path) => join(path, name));
-  return !file.startsWith(dirname(root)) && folders.some((folder) => existsSync(folder));
+  return name !== null && !file.startsWith(dirname(root)) && hasPackage(loader._nodeModulePaths(dirname(file)), name);
 }
 
-/** The main script of a thread or fork; null in the thread of a call, or if it is unknown. */
-function mainScript(): readonly [file: string, code: string] | null {
+/** The main script of a thread or fork; null if it is unknown. */
+function mainScript(): Script | null {
   const entry = threads.isMainThread ? process.argv[1] : threads.getEnvironmentData(ENTRY);
   if (typeof entry !== 'string' || entry.startsWith('data:')) return null;
 
@@ -167,38 +120,51 @@ function mainScript(): readonly [file: string, code: string] | null {
   }
 }
 
-/** `register` starts another thread, so it waits for the first script that needs it. */
-function registerWhenNeeded(source: Source): void {
-  const hook = moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href;
-  const needsHook = (file: string, code: string): boolean =>
-    mayImportPackage(file, code, (request, importer) => !isInstalled(source, request, importer));
+/** `register` starts another thread, so it waits for the first script that needs it. The result takes main scripts. */
+function registerWhenNeeded(settings: HookSettings): (main: Script | null) => void {
+  const { root } = settings;
+  const hook = moduleWith(root, `export const resolve = own.importHook(${JSON.stringify(settings)});`).href;
+  const needsHook = (request: string, importer: string): boolean => !isInstalled(root, request, importer);
 
-  const main = mainScript();
-  if (main === null || needsHook(...main)) return loader.register?.(hook);
+  let isRegistered = false;
+  const check = (script: Script | null): void => {
+    if (isRegistered || (script !== null && !mayImportPackage(...script, needsHook))) return;
+
+    isRegistered = true;
+    loader.register?.(hook);
+  };
 
   const compile = loader.prototype._compile;
-  let isRegistered = false;
   loader.prototype._compile = function (code, file, ...more) {
-    if (!isRegistered && needsHook(file, code)) {
-      isRegistered = true;
-      loader.register?.(hook);
-    }
+    check([file, code]);
     return compile.call(this, code, file, ...more);
   };
+  return check;
 }
 
-/** `preload`: the file that calls this function. */
-function install(given: PackageSource, preload: string): void {
+function installHooks(settings: HookSettings): (main: Script | null) => void {
+  const demand = new OnDemand(settings);
+  const copies = new SentCopies(demand);
+  hookRequire(demand, copies);
+  hookFiles(copies);
+  hookStarts(demand, copies, join(settings.root, PRELOAD_FILE));
+  syncBuiltinESMExports();
+
+  if (loader.registerHooks === undefined) return registerWhenNeeded(settings);
+
+  loader.registerHooks({ resolve: importHook(settings, demand, copies) });
+  return () => undefined;
+}
+
+let beforeScript: ((main: Script | null) => void) | undefined;
+
+/** The thread of a call passes each of its bundles. Its threads and forks pass none. */
+function install(settings: HookSettings, bundle?: Script): void {
   // Node's own thread for `register` also runs preloads.
   if (!threads.isMainThread && threads.parentPort === null) return;
 
-  const source = { ...given, root: dirname(preload) };
-  hookRequire(source);
-  passOn(preload);
-
-  if (!source.hasImports) return;
-  if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: importHook(source) });
-  else registerWhenNeeded(source);
+  beforeScript ??= installHooks(settings);
+  beforeScript(bundle ?? mainScript());
 }
 
 export default { install, download, importHook };

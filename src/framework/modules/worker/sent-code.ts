@@ -16,8 +16,8 @@ export interface SentPackages {
   /** The folders of `node_modules` that the bundle imports from. */
   readonly imports: readonly string[];
   readonly installed: readonly InstalledPackage[];
-  /** The user's own code that travels as files: its `portablePath`, and the inode of its folder on the client. */
-  readonly ownFiles: readonly (readonly [path: string, folderInode: number])[];
+  /** The `portablePath` of the user's own code that travels as files. */
+  readonly ownFiles: readonly string[];
   /** The `portablePath` of each bundled module of the user that reads its own path, or computes a request. */
   readonly placedModules: readonly string[];
   /** Names the files that travel; '' if there are none. */
@@ -42,21 +42,60 @@ export interface SentCode {
   readonly packages: SentPackages;
 }
 
+/** In the sandbox of a driver: the files of `--file`, as its executors get them. */
+export const CARRIED_FOLDER = '.mete-files';
+
 /** The folder in the sandbox of an executor into which its agent fetches the packages. */
 export const PACKAGES_FOLDER = '.mete-packages';
 
 /** In it: the user's own files, each at its whole path. */
 export const OWN_FOLDER = '.mete-own';
-/** In it, if there are packages on demand: the bundle of package-hooks.ts, as CommonJS. */
+/** In it, if code may load more than the bundle has: the bundle of package-hooks.ts as CommonJS, and its `SentIndex`. */
 export const HOOKS_FILE = 'hooks.cjs';
+export const INDEX_FILE = 'index.json';
+/** Beside them: installs the hooks in a thread or fork. */
+export const PRELOAD_FILE = 'preload.cjs';
 /** The last entry of the archive with a package on demand: `installed` and `platform` of its packages, as JSON. */
 export const INSTALLED_ENTRY = 'installed.json';
 
-/** Where a thread fetches packages on demand, and which. */
-export interface PackageSource extends ClientAddress {
+/** What the hooks can give to code. Each path is a `portablePath`. */
+export interface SentIndex {
+  /** The packages on demand. */
   readonly names: readonly string[];
-  /** Whether an `import` may need them, not only a `require`. */
-  readonly hasImports: boolean;
+  /** Those of them that a listing of `node_modules` leaves out. */
+  readonly unlisted: readonly string[];
+  /** The folders that have these in their `node_modules`, with a slash at the end. */
+  readonly homes: readonly string[];
+  readonly ownFiles: readonly string[];
+  /** The user's own files on demand. */
+  readonly lateFiles: readonly string[];
+  /** The own files that code may start, each with the packages that it imports. */
+  readonly scripts: readonly (readonly [path: string, names: readonly string[]])[];
+  /** The packages that these may need in a program without the hooks. */
+  readonly ofPrograms: readonly string[];
+}
+
+/** What a thread asks the client for: packages by name, and `SentIndex.lateFiles`. */
+export interface Wanted {
+  readonly names: readonly string[];
+  readonly files: readonly string[];
+}
+
+/** The places of an executor or driver. */
+export interface HookPlaces {
+  readonly ownFolder: string;
+  /** False: the agent has equal own files at the same paths. */
+  readonly usesCopies: boolean;
+  readonly workingDirectory: string;
+  /** The folders of the agent that stand for one of the client, from the innermost. */
+  readonly folders: readonly (readonly [here: string, there: string])[];
+}
+
+export interface HookSettings extends HookPlaces {
+  /** The folder that has the hooks and `node_modules`. */
+  readonly root: string;
+  /** Absent in a driver, which has nothing on demand. */
+  readonly address?: ClientAddress;
 }
 
 /** The path of a `file:` URL as all platforms can have it below a folder: with slashes, and none at its end. */

@@ -4,22 +4,23 @@
  *
  * - With the option `files`, the working directory stands for one folder of the client, the origin. The modules below
  *   the origin are in the working directory.
- * - Another module stays at its path if the agent has it there, or if nothing was sent. So programs on a shared file
- *   system read and write their own folders.
+ * - Another module stays at its path if the agent has it there, and every module does without that option. So programs
+ *   on a shared file system read and write their own folders. Code that such a module names is found by sent-copies.ts.
  * - The rest is in the mirror: a tree of hard links, in which all that was sent has its whole path.
  *
  * If something was sent from outside the origin, the executor works in the mirror (working-folder.ts), so that `..`
  * leads to it.
  */
 import * as fs from 'node:fs';
-import { dirname, join, posix, relative, sep } from 'node:path';
+import { dirname, join, posix, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { logsOf } from '../../../containers/sandbox/log-folder.js';
 import { MIRROR_FOLDER, WORKING_FOLDER_VARIABLE } from '../../../containers/sandbox/working-folder.js';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
-import { linkTree } from './link-trees.js';
-import { PACKAGES_FOLDER, portablePath, type SentPackages } from './sent-code.js';
+import { linkPackages, linkTree } from './link-trees.js';
+import { withRealPaths } from './real-paths.js';
+import { CARRIED_FOLDER, type HookPlaces, PACKAGES_FOLDER, portablePath, type SentPackages } from './sent-code.js';
 import { shareModules } from './shared-modules.js';
 
 /** Of an executor with files: the URL of the origin, with a slash at its end. */
@@ -55,8 +56,14 @@ export function placeVariables({ directory, paths }: Sources, packages: SentPack
   const origin = portablePath(caller);
   const start = join(directory, sep);
   const hasOuterPath =
-    packages.ownFiles.some(([path]) => !isBelow(origin, path)) || paths.some((path) => !(path + sep).startsWith(start));
+    packages.ownFiles.some((path) => !isBelow(origin, path)) || paths.some((path) => !(path + sep).startsWith(start));
   return hasOuterPath ? { ...variables, [WORKING_FOLDER_VARIABLE]: origin } : variables;
+}
+
+/** Called by a driver: the variables of `placeVariables` that its client has given it. */
+export function ownPlaceVariables(): Record<string, string> {
+  const names = [CALLER_VARIABLE, WORKING_FOLDER_VARIABLE].filter((name) => name in process.env);
+  return Object.fromEntries(names.map((name) => [name, process.env[name]!]));
 }
 
 /** Undefined without the option `files`. */
@@ -82,16 +89,17 @@ class SentPlaces {
   private readonly workingDirectory: string;
   private readonly paths: SentPaths = [];
   private readonly hasOwnFiles: boolean;
-  private readonly hasOtherVersion: boolean;
+  readonly usesCopies: boolean;
 
   constructor(
     private readonly sandbox: string,
     private readonly ownFolder: string,
     { ownFiles }: SentPackages,
+    private readonly isDriver: boolean,
   ) {
     this.workingDirectory = sandbox + workingFolder();
     this.hasOwnFiles = ownFiles.length > 0;
-    this.hasOtherVersion = ownFiles.some(([path, inode]) => !orElse(() => this.isSameHere(path, inode), false));
+    this.usesCopies = ownFiles.some((path) => !orElse(() => this.isSameHere(path), false));
     if (this.origin === undefined) return;
 
     const listed = orElse(() => JSON.parse(fs.readFileSync(join(sandbox, PATHS_FILE), 'utf8')) as SentPaths, null);
@@ -101,10 +109,19 @@ class SentPlaces {
   /** Null: the module stays at its path. */
   find(path: string): string | null {
     const { origin } = this;
-    if (origin === undefined) return !this.hasOwnFiles || this.canStay(path) ? null : this.ownFolder + path;
-    if (isBelow(origin, path)) return this.workingDirectory + path.slice(origin.length);
+    if (origin === undefined) return null;
+    if (!isBelow(origin, path)) return fs.existsSync(path) ? null : this.buildMirror() + path;
 
-    return this.canStay(path) ? null : this.buildMirror() + path;
+    // A driver cannot work in the mirror, since its inputs and its result have paths in the sandbox.
+    const needsMirror = this.isDriver && WORKING_FOLDER_VARIABLE in process.env;
+    return needsMirror ? this.buildMirror() + path : this.workingDirectory + path.slice(origin.length);
+  }
+
+  get forHooks(): HookPlaces {
+    const { origin, ownFolder, usesCopies, workingDirectory } = this;
+    const folders: [string, string][] = [[ownFolder, '']];
+    if (origin !== undefined) folders.push([this.mirror, ''], [workingDirectory, origin]);
+    return { ownFolder, usesCopies, workingDirectory: process.cwd(), folders };
   }
 
   /** If one of these modules is in the working directory, adds what was sent at the paths by which it knows them. */
@@ -121,23 +138,24 @@ class SentPlaces {
     const { origin } = this;
     if (origin === undefined) return [];
 
-    const staying = modules.filter((path) => !isBelow(origin, path) && this.canStay(path));
+    const staying = modules.filter((path) => !isBelow(origin, path) && fs.existsSync(path));
     const outside = this.paths.filter(([sent]) => !isBelow(origin, sent));
     return outside.filter(([sent]) => staying.some((path) => isBelow(posix.dirname(sent), path)));
   }
 
-  private canStay(path: string): boolean {
-    return !this.hasOtherVersion && fs.existsSync(path);
+  private get mirror(): string {
+    return join(this.parentOfMirror(), MIRROR_FOLDER);
   }
 
   /** Returns its path. */
   private buildMirror(): string {
-    const mirror = join(this.parentOfMirror(), MIRROR_FOLDER);
+    const { mirror } = this;
+    const sentFolder = this.isDriver ? join(this.sandbox, CARRIED_FOLDER) : this.workingDirectory;
 
     this.buildOnce('mirror', () => {
-      for (const [sent, name] of this.paths) linkTree(`${this.workingDirectory}/${name}`, mirror + sent);
+      for (const [sent, name] of this.paths) linkTree(`${sentFolder}/${name}`, mirror + sent);
       linkTree(this.ownFolder, mirror);
-      this.linkPackages(mirror);
+      linkPackages(join(this.sandbox, PACKAGES_FOLDER), mirror);
     });
     return mirror;
   }
@@ -145,14 +163,13 @@ class SentPlaces {
   /** Code that walks its working directory must not meet the mirror, so that is outside of it if possible. */
   private parentOfMirror(): string {
     const { sandbox, workingDirectory } = this;
-    if (workingDirectory !== sandbox) return sandbox;
+    if (workingDirectory !== sandbox || this.isDriver) return sandbox;
 
     return fs.existsSync(logsOf(sandbox)) ? logsOf(sandbox) : join(sandbox, PACKAGES_FOLDER);
   }
 
-  /** Whether the agent has the client's own folder, or an equal file in another one. */
-  private isSameHere(path: string, folderInode: number): boolean {
-    if (fs.statSync(dirname(path)).ino === folderInode) return true;
+  /** Only the bytes prove it: two machines from one image have the same inode numbers. */
+  private isSameHere(path: string): boolean {
     return fs.readFileSync(path).equals(fs.readFileSync(this.ownFolder + path));
   }
 
@@ -167,16 +184,8 @@ class SentPlaces {
     this.buildOnce('sandbox', () => {
       for (const [sent, name] of renamed) linkTree(join(sandbox, name), sandbox + sent.slice(origin.length));
       linkTree(this.ownFolder + origin, sandbox);
-      if (this.hasOwnFiles) this.linkPackages(sandbox);
+      if (this.hasOwnFiles) linkPackages(join(sandbox, PACKAGES_FOLDER), sandbox);
     });
-  }
-
-  /** An `import` does not look in NODE_PATH. The user may have sent a `node_modules`, which stays. */
-  private linkPackages(folder: string): void {
-    const packages = join(this.sandbox, PACKAGES_FOLDER, 'node_modules');
-    if (!fs.existsSync(packages)) return;
-
-    orElse(() => fs.symlinkSync(relative(folder, packages), join(folder, 'node_modules')), undefined);
   }
 
   /** Later threads of the executor find a mark. */
@@ -189,14 +198,19 @@ class SentPlaces {
   }
 }
 
+interface PlaceOptions {
+  readonly isDriver?: boolean;
+  readonly warn?: ((text: string) => void) | undefined;
+}
+
 /** Defines the functions that bundled files call. All bundles of an executor have the same sent files. */
 export function useSentPlaces(
   sandbox: string,
   ownFolder: string,
   packages: SentPackages,
-  warn?: (text: string) => void,
-): void {
-  const places = new SentPlaces(sandbox, ownFolder, packages);
+  { isDriver = false, warn }: PlaceOptions,
+): HookPlaces {
+  const places = new SentPlaces(sandbox, ownFolder, packages, isDriver);
   places.surround(packages.placedModules);
 
   const [bypassed] = places.bypassedBy(packages.placedModules);
@@ -206,11 +220,16 @@ export function useSentPlaces(
     warn?.(`${reason}, not to its sent copy; the copy is "${name}" in the working directory`);
   }
 
+  const find = (url: string): string | null => withRealPaths(() => places.find(portablePath(url)));
   const metePlaceOf = (place: Place): Place => {
-    const filename = places.find(portablePath(place.url));
+    const filename = find(place.url);
     return filename === null ? place : { filename, dirname: dirname(filename), url: pathToFileURL(filename).href };
   };
 
   Object.assign(globalThis, { metePlaceOf });
-  shareModules((url) => places.find(portablePath(url)) ?? portablePath(url));
+  shareModules((url) => [
+    find(url) ?? portablePath(url),
+    ...(places.usesCopies ? [ownFolder + portablePath(url)] : []),
+  ]);
+  return places.forHooks;
 }

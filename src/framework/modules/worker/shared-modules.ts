@@ -17,13 +17,16 @@ const unhooked: string[] = [];
 /** The exported names that a module assigns to. Other modules may export them again. */
 const variables = new Set<string>();
 
+/** The paths of a client's file on the agent: its place, and that of a sent copy. */
+type PlacesOf = (url: string) => readonly [place: string, ...copies: string[]];
+
 function dataUrl(code: string): string {
   return `data:text/javascript,${encodeURIComponent(code)}`;
 }
 
 /** Node knows a module by its real path, unless it preserves links. */
-function pathsOf(place: string): Set<string> {
-  return new Set([place, orElse(() => realpathSync(place), place)]);
+function pathsOf(places: readonly string[]): Set<string> {
+  return new Set(places.flatMap((place) => [place, orElse(() => realpathSync(place), place)]));
 }
 
 function facadeOf(url: string, place: string): string {
@@ -59,11 +62,11 @@ function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
   };
 }
 
-function hookFacades(placeOf: (url: string) => string): void {
+function hookFacades(placesOf: PlacesOf): void {
   const facades: Record<string, string> = {};
   for (const url of unhooked.splice(0)) {
-    const place = placeOf(url);
-    for (const path of pathsOf(place)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, place));
+    const places = placesOf(url);
+    for (const path of pathsOf(places)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, places[0]));
   }
 
   const loader = Module as unknown as Loader;
@@ -71,10 +74,10 @@ function hookFacades(placeOf: (url: string) => string): void {
   else loader.register?.(dataUrl(`export const resolve = (${String(facadeHook)})(${JSON.stringify(facades)});`));
 }
 
-/** Defines the functions that the code of own-code.ts calls. `placeOf` gives the path of a client's file on the agent. */
-export function shareModules(placeOf: (url: string) => string): void {
+/** Defines the functions that the code of own-code.ts calls. */
+export function shareModules(placesOf: PlacesOf): void {
   const meteShareModule = (url: string, bundled: { readonly exports: unknown }): void => {
-    for (const filename of pathsOf(placeOf(url))) {
+    for (const filename of pathsOf(placesOf(url))) {
       const shared = Object.assign(new Module(filename), { filename, loaded: true });
       Object.defineProperty(shared, 'exports', { get: () => bundled.exports });
       createRequire(filename).cache[filename] = shared;
@@ -89,7 +92,7 @@ export function shareModules(placeOf: (url: string) => string): void {
 
   // A hook may cost a thread, so it waits for the first import of a file.
   const meteBeforeImport = (request: unknown): void => {
-    if (unhooked.length > 0 && /^(?:[./]|file:)/.test(String(request))) hookFacades(placeOf);
+    if (unhooked.length > 0 && /^(?:[./]|file:)/.test(String(request))) hookFacades(placesOf);
   };
 
   Object.assign(globalThis, { meteShareModule, meteShareNamespace, meteBeforeImport, meteNamespaces: namespaces });

@@ -8,7 +8,7 @@ import { dirname, join, sep } from 'node:path';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageFolder } from '../../../base/package-folder.js';
 import { type Bundled, bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
-import type { LoadedSource } from '../../../framework/modules/shell/decorator-metadata.js';
+import type { LoadedSource } from '../../../framework/modules/shell/typescript-configs.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf, type Script, scriptsOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
@@ -80,7 +80,7 @@ async function bundleOfExport(
 
   const fresh = {
     startMs: Date.now(),
-    bundle: bundleText(name, { contents, resolveDir: dirname(file) }, external, loadedSources()),
+    bundle: bundleText(name, file, { contents, resolveDir: dirname(file) }, external, loadedSources()),
   };
   bundles.set(contents, fresh);
   return fresh.bundle;
@@ -103,6 +103,7 @@ export async function codeOf(code: AnyFunction, external: readonly string[], bun
     ? bundleOfExport(source, name, external, bundles)
     : bundleText(
         name,
+        file,
         { contents: moduleOfText(source, place), sourcefile: file, resolveDir: dirname(file) },
         external,
         loadedSources(),

@@ -1,7 +1,8 @@
 /** Loads the bundle of a function in a worker thread, once. */
 import { types } from 'node:util';
+import type { ClientAddress } from '../../../framework/modules/worker/client-address.js';
 import { loadCode } from '../../../framework/modules/worker/load-code.js';
-import type { PackageSource, SentCode } from '../../../framework/modules/worker/sent-code.js';
+import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
 import type { Failure } from '../leases/lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
 
@@ -15,7 +16,8 @@ export interface Member {
 
 export interface SentFunction extends SentCode {
   readonly member: Member;
-  readonly source: PackageSource | undefined;
+  /** Where the thread fetches on demand. */
+  readonly source: ClientAddress | undefined;
 }
 
 /** The latest load of each bundle, by SHA-256. A thread serves many leases. */

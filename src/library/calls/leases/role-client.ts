@@ -22,7 +22,7 @@ import { type LeaseLimits, LeaseTerms } from './lease-terms.js';
 import { type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
-import { addFileHint, withFileHint } from '../functions/missing-file.js';
+import { addFileHint, withFileHint } from '../../../framework/modules/shell/missing-file.js';
 import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** What differs between a real cluster and a test cluster. */
@@ -211,9 +211,11 @@ export class RoleClient implements LeaseOwner {
       return call.settle(false, call.errorOf('UNSENDABLE_RESULT', `this Node cannot read it: ${String(error)}`));
     }
     if (type === Frame.RESULT) return call.settle(true, value);
-    if (type === Frame.THROWN) return this.retry(call, addFileHint(value));
+
+    const option = { name: 'the option "files"', sent: call.spec.files };
+    if (type === Frame.THROWN) return this.retry(call, addFileHint(value, option));
     const { code, reason: text, cause } = value as Failure;
-    const reason = withFileHint(text, cause);
+    const reason = withFileHint(text, cause, option);
     if (code === 'CRASHED') this.retry(call, call.errorOf(code, reason, cause));
     else call.settle(false, call.errorOf(code, reason, cause));
   }

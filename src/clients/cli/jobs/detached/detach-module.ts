@@ -6,7 +6,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MasterLocator } from '../../../../base/ensemble-url.js';
-import { MeteError } from '../../../../base/errors.js';
+import { invalid, MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { shownAs } from '../../../../base/file-names.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
@@ -18,6 +18,10 @@ import {
   bundleModule,
   type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
+import { withConditions, withZone } from '../../../../framework/modules/shell/program-settings.js';
+import { sourcesOf } from '../../../../framework/modules/shell/sent-files.js';
+import { CARRIED_FOLDER } from '../../../../framework/modules/worker/sent-code.js';
+import { placeVariables } from '../../../../framework/modules/worker/sent-places.js';
 import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
 import { readOptions } from '../../../../modules/check-module.js';
 import { checkOutputs, makeFolderFor } from '../../../../platform/storage/output-file.js';
@@ -29,7 +33,7 @@ import { amountsFor } from '../../../../resources/task-resources.js';
 import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
-import { localFiles, packed, withFiles } from '../files/local-files.js';
+import { type LocalFiles, packed, withFiles } from '../files/local-files.js';
 import type { JobView } from '../managed/requests.js';
 import {
   connectJobs,
@@ -44,7 +48,7 @@ import {
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { ModuleRequest } from '../run-module.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
-import { fetchOut, inputVariables, outInSandbox, packInputNames, packInputs } from './module-files.js';
+import { carriedFiles, fetchOut, inputVariables, outInSandbox, packInputNames, packInputs } from './module-files.js';
 import type { PackedFile } from './package.js';
 import { defaultUser } from '../../default-user.js';
 
@@ -80,6 +84,10 @@ interface Packed {
   /** The files of the packages that travel as folders. */
   readonly packages: readonly PackedFile[];
   readonly inputs: readonly PackedFile[] | null;
+  /** Those of `--file`. */
+  readonly carried: LocalFiles;
+  /** The variables by which the driver places its modules among them. */
+  readonly places: Readonly<Record<string, string>>;
   /** Flags that are not settings. */
   readonly flags: readonly string[];
   /** For temporary files. */
@@ -95,7 +103,7 @@ export function masterVariable(master: MasterLocator | undefined): Record<string
 /** `inputs`: their paths on the driver's machine. */
 async function fieldsOf(
   given: DetachedRequest,
-  { name, code, flags, inputs: sent }: Packed,
+  { name, code, flags, inputs: sent, places }: Packed,
   inputs: readonly string[],
   client: JobClient,
 ): Promise<Fields> {
@@ -103,7 +111,11 @@ async function fieldsOf(
   const { master, user = await defaultUser(client.request) } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
-  const leading = taskArguments(request.flags);
+  const leading = [
+    ...taskArguments(request.flags),
+    ...(request.files.length === 0 ? [] : [`--file=${CARRIED_FOLDER}`]),
+  ];
+  const env = { ...masterVariable(master), ...inputVariables(sent), ...places, ...(fields['env'] as object) };
   return {
     name: (Object.keys(fields).length > 0 ? config.name : undefined) ?? generatedName(config.name ?? name),
     module: code?.name ?? request.module,
@@ -119,7 +131,7 @@ async function fieldsOf(
     ...taskOfSettings(config),
     user: userOfJob(user),
     ...fields,
-    env: { ...masterVariable(master), ...inputVariables(sent), ...(fields['env'] as object) },
+    env: withZone(withConditions(env)),
   };
 }
 
@@ -143,7 +155,7 @@ async function specWithInputs(given: DetachedRequest, module: Packed, client: Jo
   const list = needsList ? [await packInputNames(inputs, module.directory)] : [];
   const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
   const files = [...(await codeFiles(module, client)), ...list, ...inputs];
-  return specOf(await fieldsOf(given, module, flagged, client), withFiles(localFiles([]), files), client);
+  return specOf(await fieldsOf(given, module, flagged, client), withFiles(module.carried, files), client);
 }
 
 /** Inputs that neither the store nor the job can take may be on a shared file system. Throws MeteError. */
@@ -164,7 +176,7 @@ async function specOfModule(
     if ((await store.obstacle()) === null && bytesOfEntries(inputs) <= (await store.quotaBytes())) throw error;
 
     const paths = inputs.map(({ path }) => path);
-    const files = withFiles(localFiles([]), await codeFiles(module, client));
+    const files = withFiles(module.carried, await codeFiles(module, client));
     const spec = await specOf(await fieldsOf(given, module, paths, client), files, client);
     err(`mete: agents need the inputs at the same paths: ${error.reason}; ${error.hint}`);
     return spec;
@@ -236,12 +248,19 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),
     ];
+    const carried = await carriedFiles(request.files, directory, context);
+    const places = request.files.length === 0 ? {} : placeVariables(sourcesOf(request.files), bundle.packages);
     const submitted = await submitModule(
       given,
-      { name: module.name, code, packages, inputs, flags, directory },
+      { name: module.name, code, packages, inputs, carried, places, flags, directory },
       context,
     );
     if (typeof submitted === 'number') return submitted;
+    if (request.files.length > 0) {
+      const reason = `a detached module takes it only as a job, but ${submitted.refusal}`;
+      throw invalid('--file', request.files[0], reason, 'run the module without --detach');
+    }
+
     return detach(
       {
         ...submitted,

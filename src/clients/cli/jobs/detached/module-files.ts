@@ -1,14 +1,16 @@
-/** The files of a module that runs with a driver: its inputs on the way there, and its `--out` file on the way back. */
+/** The files of a module that runs with a driver: its inputs and `--file` on the way there, and its `--out` file on the way back. */
 import { writeFile } from 'node:fs/promises';
-import { dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { originVariables } from '../../../../framework/modules/shell/input-origin.js';
 import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
+import { pathsFile } from '../../../../framework/modules/shell/sent-files.js';
+import { CARRIED_FOLDER } from '../../../../framework/modules/worker/sent-code.js';
 import { writeOutput } from '../../../../platform/storage/output-file.js';
 import type { CommandContext } from '../../context.js';
 import { noSandbox, openSandbox } from '../../tasks/sandbox.js';
 import { findRuns } from '../../tasks/task-runs.js';
 import { pathBelow } from '../../../../framework/task/shell/ignore-rules.js';
-import { packed } from '../files/local-files.js';
+import { type LocalFiles, localFiles, packed, withFiles } from '../files/local-files.js';
 import { nameInSandbox, RESERVED_NAMES } from '../../../../framework/task/shell/local-tree.js';
 import type { JobView } from '../managed/requests.js';
 import type { JobClient } from '../managed/submit.js';
@@ -56,6 +58,27 @@ export async function packInputNames(inputs: readonly PackedFile[], directory: s
   const path = join(directory, INPUT_NAMES_FILE);
   await writeFile(path, JSON.stringify(inputs.map(({ name }) => name)));
   return packed(path, INPUT_NAMES_FILE);
+}
+
+/** The files of `--file`, in a folder of their own: the driver must tell them from inputs. Throws MeteError. */
+export async function carriedFiles(
+  paths: readonly string[],
+  directory: string,
+  { err }: CommandContext,
+): Promise<LocalFiles> {
+  const sources = paths.map((path) => ({ field: '--file', path, base: '.' }));
+  const local = localFiles(sources, (text) => err(`mete: ${text}`));
+
+  const listed: PackedFile[] = [];
+  for (const { name, content } of pathsFile(paths)) {
+    const path = join(directory, basename(name));
+    await writeFile(path, content!);
+    listed.push(packed(path, name));
+  }
+
+  const all = withFiles(local, listed);
+  const moved = <T extends { readonly name: string }>(one: T): T => ({ ...one, name: `${CARRIED_FOLDER}/${one.name}` });
+  return { entries: all.entries.map(moved), singleFiles: () => all.singleFiles()?.map(moved) ?? null };
 }
 
 /** Where a driver writes the file of `--out`. */

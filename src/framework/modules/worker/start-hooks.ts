@@ -1,0 +1,162 @@
+/** The threads and programs that code starts: they run sent copies, and threads and forks get the hooks, too. */
+import type * as Programs from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, resolve } from 'node:path';
+import threads, { type WorkerOptions } from 'node:worker_threads';
+import { changeArguments, pathIn } from './file-hooks.js';
+import { linkPackages } from './link-trees.js';
+import type { OnDemand } from './on-demand.js';
+import { withRealPaths } from './real-paths.js';
+import type { SentCopies } from './sent-copies.js';
+
+/** The key under which a thread finds its first argument of `new Worker`: a path, a URL or code. */
+export const ENTRY = 'mete.entry';
+
+const EXTENSION = /(?:\/index)?\.js$/;
+
+/** A program may have another working directory. */
+function forOthers(path: string): string {
+  return path.replace(/^\/proc\/self\//, `/proc/${process.pid}/`);
+}
+
+function escaped(text: string): string {
+  return text.replace(/[^\w/]/g, '\\$&');
+}
+
+/** The program with its arguments, or the line for a shell. */
+type Words = string[];
+
+interface SpawnOptions {
+  file?: string;
+  args?: Words;
+  cwd?: unknown;
+}
+
+class Starts {
+  /** Threads and forks get flags. NODE_OPTIONS would also reach programs that may not read the file, and end them. */
+  readonly flags: readonly string[];
+
+  constructor(
+    private readonly demand: OnDemand,
+    private readonly copies: SentCopies,
+    preload: string,
+  ) {
+    this.flags = [`--require=${forOthers(preload)}`, ...(preload.startsWith('/proc/') ? ['--preserve-symlinks'] : [])];
+  }
+
+  scriptOfThread(given: string | URL): string | URL {
+    const path = pathIn(given);
+    if (path === null) return given;
+
+    const whole = resolve(path);
+    const found = this.copies.find(whole, 'load');
+    this.fetchImports([found], true);
+    return found === whole ? given : found;
+  }
+
+  /** Also replaces a working directory that only the client has. */
+  wordsOfProgram(given: Words, options: SpawnOptions | undefined): Words {
+    const { settings } = this.demand;
+    const directory = pathIn(options?.cwd);
+    const words = settings.usesCopies ? given.map((word) => this.withCopies(word, directory)) : given;
+    this.fetchImports(words, words.includes(this.flags[0]!));
+
+    const copy = directory === null || existsSync(directory) ? '' : settings.ownFolder + directory;
+    if (copy !== '' && existsSync(copy)) options!.cwd = forOthers(copy);
+    return words;
+  }
+
+  private withCopies(word: string, directory: string | null): string {
+    const { settings, index } = this.demand;
+    const folder = forOthers(settings.ownFolder);
+    const path = directory === null ? '' : resolve(directory, word);
+    if (index.ownFiles.includes(path)) return folder + path;
+
+    let text = word;
+    for (const file of index.ownFiles) {
+      const stem = file.replace(/\.js$/, '');
+      if (!text.includes(stem)) continue;
+
+      const whole = String.raw`(?<=^|[\s'"=]|file://)(?:${escaped(file)}|${escaped(stem)})(?=$|[\s'";|&)])`;
+      text = text.replace(new RegExp(whole, 'g'), (found) => folder + found);
+    }
+    return text;
+  }
+
+  /** One download replaces many. Without the hooks, a script could not fetch at all. */
+  private fetchImports(words: Words, hasHooks: boolean): void {
+    const { settings, index } = this.demand;
+    const has = (part: string): boolean => words.some((word) => word.includes(part));
+
+    for (const [path, names] of index.scripts) {
+      const stem = path.replace(EXTENSION, '');
+      // A script in a shared folder has the packages of that folder.
+      const isOriginal = !settings.usesCopies && has(stem);
+      if (isOriginal || !has(hasHooks ? stem : basename(stem))) continue;
+
+      this.demand.fetchPackages(hasHooks ? names : index.ofPrograms);
+      if (hasHooks) continue;
+
+      // These may be the first packages of the sandbox.
+      const placed = settings.folders.filter(([here]) => here !== settings.ownFolder);
+      for (const [here] of placed) withRealPaths(() => linkPackages(settings.root, here));
+    }
+  }
+}
+
+function hookThreads(starts: Starts): void {
+  const { flags } = starts;
+
+  threads.Worker = new Proxy(threads.Worker, {
+    construct(target, [given, options = {}]: [string | URL, WorkerOptions?], subclass): object {
+      const file = options.eval === true ? given : starts.scriptOfThread(given);
+      const start = (more: WorkerOptions): object =>
+        Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
+
+      threads.setEnvironmentData(ENTRY, String(file));
+      try {
+        return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
+      } catch (error) {
+        // A thread rejects the flags that apply to its whole process, such as those of V8.
+        if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
+        return start({ execArgv: [...(options.execArgv ?? []), ...flags] });
+      }
+    },
+  });
+}
+
+function hookPrograms(starts: Starts, programs: typeof Programs): void {
+  // All asynchronous starts end in this method.
+  changeArguments(programs.ChildProcess.prototype, 'spawn', ([given]) => {
+    const options = given as SpawnOptions;
+    const [file, ...args] = starts.wordsOfProgram([options.file!, ...(options.args ?? [])].map(String), options);
+    Object.assign(options, { file, args });
+  });
+
+  for (const name of ['spawnSync', 'execSync', 'execFileSync']) {
+    changeArguments(programs, name, (given) => {
+      if (typeof given[0] !== 'string') return;
+
+      const hasArguments = Array.isArray(given[1]);
+      const at = given.findIndex((one) => typeof one === 'object' && one !== null && !Array.isArray(one));
+      if (at >= 0) given[at] = { ...(given[at] as object) };
+
+      const words = [given[0], ...(hasArguments ? (given[1] as unknown[]).map(String) : [])];
+      const [file, ...args] = starts.wordsOfProgram(words, given[at] as SpawnOptions | undefined);
+      given[0] = file;
+      if (hasArguments) given[1] = args;
+    });
+  }
+}
+
+/** `preload`: the file that installs the hooks. */
+export function hookStarts(demand: OnDemand, copies: SentCopies, preload: string): void {
+  const starts = new Starts(demand, copies, preload);
+  process.execArgv.push(...starts.flags.filter((flag) => !process.execArgv.includes(flag)));
+  hookThreads(starts);
+
+  // Loading this module takes milliseconds.
+  if (demand.index.ownFiles.length === 0) return;
+  hookPrograms(starts, createRequire(preload)('node:child_process') as typeof Programs);
+}
