@@ -20,3 +20,4 @@ for (const offer of allocator.run(0).offers) {
 for (const offer of allocator.run(1000).offers) {
   console.log(`a second later: ${offer.frameworkId} is offered ${offer.resources.toString()} on ${offer.agentId}`);
 }
+allocator.close();

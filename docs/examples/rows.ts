@@ -23,3 +23,4 @@ console.log(`a second later: ${next.count} offers, the first to ${next.framework
 allocator.updateAgents(ids.slice(0, 100), { total: parseResources('cpus:16;mem:8192') });
 const grown = allocator.runRows(1000);
 console.log(`after the update: ${grown.count} offers of ${grown.resources(0).toString()}`);
+allocator.close();

@@ -3,8 +3,8 @@
  * JavaScript has no handle that it could forge or pass to another copy of the addon. Looking up and checking a handle
  * would also take four times as long as the call itself.
  *
- * All functions of an engine share ownership of its slot, so they can be collected in any order; `close` empties the
- * slot. Nothing here runs JavaScript (no conversions, no getters), so calls are not reentrant. Buffers belong to
+ * The slot of an engine lives as long as any of its functions, so they can be collected in any order; `close` empties
+ * the slot. Nothing here runs JavaScript (no conversions, no getters), so calls are not reentrant. Buffers belong to
  * JavaScript and may be detached or shrunk, so each call reads their address and length again.
  */
 #include "binding/engine_binding.h"
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "binding/call.h"
+#include "binding/lifetimes.h"
 #include "core/engine.h"
 
 namespace mete {
@@ -27,9 +28,11 @@ struct Slot {
   std::unique_ptr<Engine> engine;
   /** A copy of the program being applied: another thread could write to shared memory. */
   std::vector<double> program;
+  std::unique_ptr<ReportedMemory> reported;
 };
 
-using SlotRef = std::shared_ptr<Slot>;
+/** That of an engine with 2,000 agents. A larger allocator causes collections by its objects in JavaScript. */
+constexpr int64_t TYPICAL_ENGINE_BYTES = 512 * 1024;
 
 template <typename T>
 void copyTo(const Buffer<T>& buffer, const T* from, size_t count) {
@@ -147,7 +150,7 @@ napi_value counters(const Call& call, Slot& slot) {
 }
 
 Slot& slotOf(const Call& call) {
-  return **static_cast<SlotRef*>(call.data());
+  return *static_cast<Slot*>(call.data());
 }
 
 using Method = napi_value (*)(const Call& call, Slot& slot);
@@ -177,12 +180,8 @@ napi_value guarded(napi_env env, napi_callback_info info) {
 napi_value close(napi_env env, napi_callback_info info) {
   void* data = nullptr;
   size_t count = 0;
-  if (napi_get_cb_info(env, info, &count, nullptr, nullptr, &data) == napi_ok) **static_cast<SlotRef*>(data) = Slot();
+  if (napi_get_cb_info(env, info, &count, nullptr, nullptr, &data) == napi_ok) *static_cast<Slot*>(data) = Slot();
   return nullptr;
-}
-
-void release(napi_env, void* data, void*) {
-  delete static_cast<SlotRef*>(data);
 }
 
 struct Entry {
@@ -204,23 +203,22 @@ constexpr Entry METHODS[] = {
     {"close", close},
 };
 
-/** Adds a function that shares ownership of the slot; false if the environment is shutting down. */
-bool bind(napi_env env, napi_value methods, const Entry& entry, const SlotRef& slot) {
-  auto share = std::make_unique<SlotRef>(slot);
-  napi_value function = nullptr;
-  if (napi_create_function(env, entry.name, NAPI_AUTO_LENGTH, entry.callback, share.get(), &function) != napi_ok ||
-      napi_add_finalizer(env, function, share.get(), release, nullptr, nullptr) != napi_ok) {
-    return false;  // JavaScript cannot call it yet
+/** An object with the functions of a slot; null if the environment is shutting down. */
+napi_value bindAll(napi_env env, const std::shared_ptr<Slot>& slot) {
+  std::vector<napi_value> functions;
+  for (const auto& [name, callback] : METHODS) {
+    napi_value& function = functions.emplace_back();
+    if (napi_create_function(env, name, NAPI_AUTO_LENGTH, callback, slot.get(), &function) != napi_ok) return nullptr;
   }
-  share.release();
-  return napi_set_named_property(env, methods, entry.name, function) == napi_ok;
-}
 
-napi_value bindAll(napi_env env, const SlotRef& slot) {
+  // JavaScript must not get a function before its slot is kept.
+  Lifetimes* lifetimes = Lifetimes::of(env);
+  if (lifetimes == nullptr || !lifetimes->keep(slot, functions)) return nullptr;
+
   napi_value methods = nullptr;
   if (napi_create_object(env, &methods) != napi_ok) return nullptr;
-  for (const Entry& entry : METHODS) {
-    if (!bind(env, methods, entry, slot)) return nullptr;
+  for (size_t i = 0; i < functions.size(); i++) {
+    if (napi_set_named_property(env, methods, METHODS[i].name, functions[i]) != napi_ok) return nullptr;
   }
   return methods;
 }
@@ -240,8 +238,9 @@ EngineOptions optionsOf(const Call& call) {
 napi_value createEngine(napi_env env, napi_callback_info info) {
   try {
     const Call call(env, info);
-    const SlotRef slot = std::make_shared<Slot>();
+    const auto slot = std::make_shared<Slot>();
     slot->engine = std::make_unique<Engine>(optionsOf(call));
+    slot->reported = std::make_unique<ReportedMemory>(env, TYPICAL_ENGINE_BYTES);
     return bindAll(env, slot);
   } catch (const TypeRefusal& refusal) {
     napi_throw_type_error(env, nullptr, refusal.what());

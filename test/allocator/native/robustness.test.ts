@@ -234,6 +234,24 @@ test('engines and their functions can be garbage collected in any order', { skip
   for (const method of kept) provoke(method, []);
 });
 
+test('a loop that never yields frees the engines that it drops, but none with a function in use', { skip }, () => {
+  setFlagsFromString('--expose_gc');
+  const collect = runInNewContext('gc') as () => void;
+  const { counters } = create(4);
+
+  // The engine copies a program before it rejects it, so each of these has 16 MB.
+  const program = new Float64Array(2 ** 21).fill(-1);
+  const before = process.memoryUsage.rss();
+  for (let i = 0; i < 40; i++) {
+    assert.throws(() => create(4).apply(program, program.length), RangeError);
+    collect();
+  }
+
+  const grownMb = (process.memoryUsage.rss() - before) / 2 ** 20;
+  assert.ok(grownMb < 400, `${grownMb} of 640 MB are still in use`);
+  assert.equal(counters().cycles, 0);
+});
+
 test('two copies of the addon can be loaded', { skip }, () => {
   assert.ok('addon' in loaded);
   const folder = mkdtempSync(join(tmpdir(), 'mete-copy-'));
