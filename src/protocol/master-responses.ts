@@ -485,6 +485,8 @@ export interface MasterJson {
   readonly release: string | null;
   /** Whether it has the ACLs of the leader. Null: it has not responded, or is older than 0.3.0. */
   readonly same_acls: boolean | null;
+  /** Only of the leader, since 0.6.0. Without ACLs everything is allowed. */
+  readonly has_acls?: boolean;
   /** When it was last in the election. */
   readonly seen_time: number;
 }

@@ -2,9 +2,9 @@
 import type { MasterJson, MasterListJson } from '../../protocol/master-responses.js';
 import type { SharedColumn } from './column.js';
 
-function aclsText({ state, same_acls: isSame }: MasterJson): string {
-  if (state === 'leading') return 'in force';
-  if (isSame === null) return 'unknown';
+function aclsText({ state, has_acls: hasAcls, same_acls: isSame }: MasterJson): string {
+  if (hasAcls !== undefined) return hasAcls ? 'in force' : 'none';
+  if (state === 'leading' || isSame === null) return 'unknown';
   return isSame ? 'same' : 'DIFFERENT';
 }
 

@@ -91,7 +91,7 @@ export class MasterRoster {
 
   /** The leader first. REQUIRES: this master leads. */
   list(): MasterJson[] {
-    const { self, nowMs } = this.options;
+    const { self, nowMs, acls } = this.options;
     const own = this.ownReport();
     const view = ({ info, seenMs, report }: Peer): MasterJson => ({
       address: addressOf(info),
@@ -103,7 +103,8 @@ export class MasterRoster {
     });
 
     const others = [...this.peers.values()].map(view).sort((a, b) => a.address.localeCompare(b.address));
-    return [{ ...view({ info: self, seenMs: nowMs(), report: own }), state: 'leading' }, ...others];
+    const leader = view({ info: self, seenMs: nowMs(), report: own });
+    return [{ ...leader, state: 'leading', has_acls: acls() !== undefined }, ...others];
   }
 
   /** Since when the oldest of the other masters is known; Infinity if there is none. */

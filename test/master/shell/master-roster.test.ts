@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readAcls } from '../../../src/authorizer/acls.js';
+import { MASTER_COLUMNS } from '../../../src/clients/columns/masters.js';
 import { MasterRoster } from '../../../src/master/shell/master-roster.js';
 
 const infoOf = (port: number) => ({ id: String(port), ip: 0, port, hostname: 'm' });
@@ -37,4 +38,15 @@ test('the leader reports other ACLs once, and lists a missing master for a day',
   world.nowMs = 25 * 3600 * 1000;
   assert.deepEqual(await refreshed(), ['leading true', 'standby false']);
   assert.deepEqual(warnings, [{ master: 'm:3' }]);
+});
+
+test('ACLs are shown as in force only if the leader has some', () => {
+  const leaderWith = (acls) => new MasterRoster({ self: infoOf(1), acls: () => acls, nowMs: () => 0 }).list()[0];
+  const ofOlderRelease = { ...leaderWith(undefined), has_acls: undefined };
+  const leaders = [leaderWith(readAcls({ operators: ['a'] })), leaderWith(undefined), ofOlderRelease];
+
+  assert.deepEqual(
+    leaders.map((leader) => MASTER_COLUMNS.acls.value(leader)),
+    ['in force', 'none', 'unknown'],
+  );
 });
