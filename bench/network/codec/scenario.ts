@@ -8,7 +8,7 @@ import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import { type Message, MESSAGES } from '../../../src/protocol/messages/messages.js';
 import { checkMessage } from '../../../src/protocol/schema/validate.js';
 import { printEventV1 } from '../../../src/protocol/v1/calls.js';
-import { problem, us } from '../../harness/problem.js';
+import { type Metric, problem, us } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 import { acceptMessage, acknowledgeMessage, offersMessage, updateMessages } from './messages.js';
 import { Compile } from './typebox-package.js';
@@ -29,13 +29,21 @@ function many(run: Run, metric: string, step: () => unknown): void {
   );
 }
 
-/** Measures encoding and decoding of frames. */
+/** Measures encoding and decoding of a frame, by the compiled codecs and by msgpackr. */
 function frames(run: Run, name: string, messages: readonly Message[]): void {
   const bytes = encodeFrame(messages).slice();
   run.report(`${name}: bytes of the frame`, bytes.length);
   run.report(`${name}: messages read`, decodeFrame(bytes).length);
   many(run, `encode ${name}`, () => encodeFrame(messages));
   many(run, `decode ${name}`, () => decodeFrame(bytes));
+
+  const packr = new Packr({ useRecords: true, copyBuffers: true });
+  const frame: unknown = packr.unpack(bytes);
+  many(run, `encode ${name}, msgpackr`, () => packr.pack(frame));
+  many(run, `decode ${name}, msgpackr`, () => {
+    const items = packr.unpack(bytes) as object[];
+    return messages.map(({ type }, i) => checkMessage(Object.assign(items[2 * i + 1]!, { type })));
+  });
 }
 
 /** The alternative encodings, without validation. */
@@ -65,6 +73,13 @@ function checks(run: Run, offers: number): void {
   many(run, 'check update', () => checkMessage(update));
 }
 
+function byMsgpackr(name: string): Record<string, Metric> {
+  return {
+    [`encode ${name}, msgpackr`]: us('the same frame by msgpackr'),
+    [`decode ${name}, msgpackr`]: us('the same frame by msgpackr, then validated'),
+  };
+}
+
 export default problem<{ offers: number; updates: number; tasks: number }>({
   name: 'codec',
   title: 'Encoding, decoding and validating messages',
@@ -75,6 +90,7 @@ export default problem<{ offers: number; updates: number; tasks: number }>({
   metrics: {
     'encode offers': us('OFFERS to a frame'),
     'decode offers': us('a frame to OFFERS, validated'),
+    ...byMsgpackr('offers'),
     'decode offers, records, unchecked': us('records to OFFERS, by msgpackr alone'),
     'encode offers, maps': us('OFFERS to msgpack maps'),
     'decode offers, maps, unchecked': us('msgpack maps to OFFERS'),
@@ -84,10 +100,13 @@ export default problem<{ offers: number; updates: number; tasks: number }>({
     'print offers, v1 JSON': us("OFFERS to the JSON of Mesos' v1 API"),
     'encode acknowledge': us('an ACKNOWLEDGE to a frame'),
     'decode acknowledge': us('a frame to an ACKNOWLEDGE, validated'),
+    ...byMsgpackr('acknowledge'),
     'encode updates': us('UPDATEs to a frame'),
     'decode updates': us('a frame to UPDATEs, validated'),
+    ...byMsgpackr('updates'),
     'encode accept': us('an ACCEPT to a frame'),
     'decode accept': us('a frame to an ACCEPT, validated'),
+    ...byMsgpackr('accept'),
     'check offers': us('validation of OFFERS'),
     'check offers, TypeBox': us("the same by TypeBox' compiler"),
     'check update': us('validation of an UPDATE'),
