@@ -241,7 +241,8 @@ function sendRefusals({ filters, ledger }: AllocatorState, { clients, agents, at
   clients.forEach((client, at) => {
     for (const { agent, resources, deadlineMs } of filters.ofClient(client)) {
       const place = places.get(agent.index);
-      if (place !== undefined && deadlineMs >= atMs) ledger.addFilter(at, place, resources);
+      if (place === undefined || deadlineMs < atMs) continue;
+      ledger.addFilter(at, place, resources);
     }
   });
 }
