@@ -2,7 +2,7 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { relative, sep } from 'node:path';
 import { errorMessage, invalid } from '../../../base/errors.js';
-import { pathOf } from '../../../base/file-names.js';
+import { nameOf, pathOf } from '../../../base/file-names.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { PACKAGES_FOLDER } from '../worker/sent-code.js';
@@ -14,15 +14,10 @@ const SECRET =
 
 /** Of a file in a linked package, which is a folder of the user's project. A link counts as its target, too. */
 function isSecret(folder: string, path: string): boolean {
-  const paths = [path, realpathSync(pathOf(path))];
-  if (
-    paths.some((one) =>
-      relative(folder, one)
-        .split(sep)
-        .some((name) => SECRET.test(name)),
-    )
-  )
-    return true;
+  // Only the native form keeps names that are not UTF-8.
+  const target = nameOf(realpathSync.native(pathOf(path), 'buffer'));
+  const names = [path, target].flatMap((one) => relative(folder, one).split(sep));
+  if (names.some((name) => SECRET.test(name))) return true;
 
   return /\.(?:pem|key)$/.test(path) && readFileSync(pathOf(path), 'latin1').includes('PRIVATE KEY-----');
 }
