@@ -8,7 +8,7 @@ import { curvesChart } from '../curves/chart.js';
 import type { CurveRecord } from '../curves/points.js';
 import { casesChart, gainsChart } from '../harness/charts.js';
 import { figuresOf } from '../harness/rows.js';
-import { FOLDER, isMeasured, resultsOf } from './measurements.js';
+import { FOLDER, resultsOf } from './measurements.js';
 import { inUseCases, runsOf, stepsIn, TABLES } from './tables.js';
 
 const PAGES = ['README.md', 'docs/performance.md'];
@@ -44,7 +44,7 @@ export function generatedFiles(): Map<string, string> {
   const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
   return new Map([
     [join(FOLDER, 'engines.svg'), overviewChart()],
-    ...(isMeasured('in-use') ? [[join(FOLDER, 'in-use.svg'), inUseChart()] as const] : []),
+    [join(FOLDER, 'in-use.svg'), inUseChart()],
     [join(FOLDER, 'curves.svg'), curvesChart(runs, paths)],
     ...PAGES.map((page) => [page, withTables(page)] as const),
   ]);

@@ -100,11 +100,6 @@ function growth(): string {
   return markdownTable(['1,000,000 agents, 10,000 frameworks', ...ENGINES], [...rows, ['peak memory', ...peaks, '']]);
 }
 
-function mainSteps(): string {
-  const rows = ['sort all clients', 'round with objects'].map((step) => [step, ...engineCells(warmRuns(), step)]);
-  return markdownTable(['10,000 agents, 1,000 frameworks', ...ENGINES], rows);
-}
-
 function capacity(): string {
   const { runs, paths } = resultsOf<CurveRecord>('capacity')[0]!;
   const { head, rows } = capacityTable(runs, paths);
@@ -240,7 +235,6 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   inUse,
   engines,
   growth,
-  mainSteps,
   capacity,
   flows,
   masterEngines,
