@@ -83,12 +83,11 @@ export function ensureKindsOf(
   const isKnown = ({ resources }: { readonly resources: Resources }): boolean => encoding.knowsKindsOf(resources);
   if (encoding.knowsKindsOf(total) && uses.every((used) => used.every(isKnown))) return;
 
-  const lots = [...total.lots, ...uses.flat().flatMap(({ resources }) => resources.lots)];
-  ensureKinds(
-    state,
-    field,
-    lots.map((lot) => lot.descriptor.name),
-  );
+  const values = new Set([total]);
+  for (const used of uses) for (const { resources } of used) values.add(resources);
+
+  const names = [...values].flatMap(({ lots }) => lots.map((lot) => lot.descriptor.name));
+  ensureKinds(state, field, names);
 }
 
 /** Renumbers when most numbers may be unused. A larger cluster waits longer, since its rebuild costs more. */
