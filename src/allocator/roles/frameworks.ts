@@ -136,6 +136,7 @@ function trackHoldings(state: AllocatorState, framework: FrameworkRecord, holdin
 
   for (const { agent, role, resources } of holdings) {
     trackUsed(state, framework, agent, { frameworkId: framework.id, role, resources });
+    state.scheduler.touchAgent(agent.index); // also for empty resources, which `trackUsed` skips
   }
 }
 

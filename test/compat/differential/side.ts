@@ -1,6 +1,6 @@
 /** One allocator of a comparison. It makes calls, and reports what each returned or threw as lines of text. */
 import type { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
-import type { Allocation, AllocatorOffer, OfferRows } from '../../../src/allocator/model.js';
+import type { Allocation, AllocatorOffer, Client, OfferRows } from '../../../src/allocator/model.js';
 import type { Steer } from '../../../src/allocator/offers/steered-cycle.js';
 import type { AgentSet } from '../../../src/allocator/engine/agent-set.js';
 import type { OpenOffers } from '../../../src/allocator/scheduler/pass/open-offers.js';
@@ -56,6 +56,8 @@ export class Side {
   readonly tables: (Allocation | OfferRows)[] = [];
   /** The stack of the last exception. */
   stack = '';
+  /** The clients that `steering.setLimits` has named since the last plain run. */
+  private readonly limited = new Set<Client>();
 
   constructor(
     readonly name: string,
@@ -69,6 +71,9 @@ export class Side {
     this.stack = '';
     try {
       const ownArgs = this.build.adopt(args, (instance) => (instance instanceof Own ? instance.of(this) : instance));
+      if (method === 'steering.setLimits') this.limited.add(ownArgs[0] as Client);
+      if (RUNS.includes(method) && method !== 'side.steeredRun') this.liftLimits();
+
       const result = this.invoke({ method, args: ownArgs });
       if (RUNS.includes(method)) return this.keep(result as Allocation | OfferRows);
 
@@ -157,6 +162,12 @@ export class Side {
       },
     };
     return steering.steer(open, steer, () => this.allocator.runRows(atMs));
+  }
+
+  /** In a plain run, 0.5.0 forgot the grants that count against a limit. ledger/grant-limits tests the right result. */
+  private liftLimits(): void {
+    for (const client of this.limited) this.allocator.steering.setLimits(client, Infinity, 0);
+    this.limited.clear();
   }
 
   private invoke({ method, args }: Call): unknown {
