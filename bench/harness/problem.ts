@@ -96,7 +96,7 @@ export interface Definition<S extends Size> {
   /** The size at which the main steps run, if it is not that of the case. */
   readonly mainSize?: (size: S) => Size;
   /** The two contenders that the answer compares; default: the engines, or else the fastest two. */
-  readonly rivals?: readonly [ContenderName, ContenderName];
+  readonly compared?: readonly [ContenderName, ContenderName];
   readonly scales: Readonly<Record<Scale, readonly Case<S>[]>>;
   readonly contenders: Partial<Readonly<Record<ContenderName, Benchmark<S>>>>;
   /** It is shown with cold and warm times apart, and these sentences below. */

@@ -30,10 +30,10 @@ function estimateOf({ measurements }: RunRecord, step: string): Estimate | null 
   return found === undefined ? null : { ...estimate(samplesByProcess(found)), median: found.median };
 }
 
-/** The rivals of a problem come first; without them, the contenders that are fastest in its main step. */
+/** The two compared contenders come first. If the problem names none, those that are fastest in its main step do. */
 function inOrder(problem: Problem, runs: readonly RunRecord[]): RunRecord[] {
-  const rivals = (problem.rivals ?? ENGINES).flatMap((name) => runs.filter(({ contender }) => contender === name));
-  if (rivals.length === 2) return [...new Set([...rivals, ...runs])];
+  const compared = (problem.compared ?? ENGINES).flatMap((name) => runs.filter(({ contender }) => contender === name));
+  if (compared.length === 2) return [...new Set([...compared, ...runs])];
 
   const step = Object.keys({ ...problem.mainSteps, ...problem.metrics }).find((name) =>
     runs.some((run) => estimateOf(run, name)),

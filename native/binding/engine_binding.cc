@@ -3,9 +3,9 @@
  * JavaScript has no handle that it could forge or pass to another copy of the addon. Looking up and checking a handle
  * would also take four times as long as the call itself.
  *
- * The slot of an engine lives as long as any of its functions, so they can be collected in any order; `close` empties
- * the slot. Nothing here runs JavaScript (no conversions, no getters), so calls are not reentrant. Buffers belong to
- * JavaScript and may be detached or shrunk, so each call reads their address and length again.
+ * The functions of an engine share a `Slot`, which is freed after the last of them is collected; `close` empties it.
+ * Nothing here runs JavaScript (no conversions, no getters), so calls are not reentrant. Buffers belong to JavaScript
+ * and may be detached or shrunk, so each call reads their address and length again.
  */
 #include "binding/engine_binding.h"
 

@@ -45,11 +45,11 @@ test('after Ctrl-C the finished cases stay valid, in the terminal and on the pag
   }
 });
 
-test('each problem names main steps and rivals that it has', () => {
-  for (const { name, mainSteps, metrics, rivals = [], contenders } of PROBLEMS) {
+test('each problem names main steps and compared contenders that it has', () => {
+  for (const { name, mainSteps, metrics, compared = [], contenders } of PROBLEMS) {
     assert.ok(Object.keys(mainSteps).length > 0, name);
     for (const step of Object.keys(mainSteps)) assert.ok(step in metrics, `${name}: ${step}`);
-    for (const rival of rivals) assert.ok(rival in contenders, `${name}: ${rival}`);
+    for (const contender of compared) assert.ok(contender in contenders, `${name}: ${contender}`);
   }
 });
 

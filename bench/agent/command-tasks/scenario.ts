@@ -99,7 +99,7 @@ export default problem<CommandSize>({
     restart: ms('from the start of the killed agent until the master has it with all commands'),
   },
   mainSteps: { command: 'a short command' },
-  rivals: ['cluster', 'xargs'],
+  compared: ['cluster', 'xargs'],
   scales: {
     tiny: [{ name: 'commands', size: { commands: 10, sleeps: 5 } }],
     quick: [{ name: 'commands', size: { commands: 100, sleeps: 20 } }],

@@ -112,7 +112,7 @@ export default problem<RegistrySize>({
     recovery: ms('recovery by another master'),
   },
   mainSteps: { agent: 'admitting an agent' },
-  rivals: ['lmdb', 'etcd'],
+  compared: ['lmdb', 'etcd'],
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, alone: 2 } }],
     quick: [{ name: 'large', size: { agents: 4000, alone: 50 } }],

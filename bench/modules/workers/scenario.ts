@@ -81,7 +81,7 @@ export default problem<Work>({
     'word count': ms('the same'),
   },
   mainSteps: { π: 'computing π', 'word count': 'counting the words' },
-  rivals: ['two-workers', 'one-worker'],
+  compared: ['two-workers', 'one-worker'],
   scales: {
     tiny: [{ name: 'large', size: { points: 400_000, copies: 1 } }],
     quick: [{ name: 'large', size: { points: 20_000_000, copies: 4 } }],

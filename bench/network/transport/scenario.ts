@@ -131,7 +131,7 @@ export default problem<LinksSize>({
     'server cpu': ns('CPU time per message, listening end'),
   },
   mainSteps: { message: 'a round trip' },
-  rivals: ['uws', 'ws'],
+  compared: ['uws', 'ws'],
   scales: {
     tiny: [{ name: 'large', size: { links: 3, messages: 2, frames: 2, echoes: 24 } }],
     quick: [

@@ -65,7 +65,7 @@ export default problem<Cluster>({
     simulation: ms('real time for master, agents and frameworks'),
   },
   mainSteps: { 'mean wait': 'the mean wait of a task' },
-  rivals: ['mete-flow', 'mesos-flow'],
+  compared: ['mete-flow', 'mesos-flow'],
   scales: {
     tiny: [cluster('small-pools', 5, 'plain:2+pooling:1', 50, { jobTasks: 2 })],
     quick: [SMALL_POOLS],

@@ -2,8 +2,8 @@
  * Values: resources in flat memory, with their arithmetic. Twin of native/core/values.
  *
  * A value is a block with packed lots (packed-lots.ts), and is known by a number. It never changes, so equal agents,
- * their offers and their filters can share one. It counts its references: whoever gets a value from a method here must
- * `drop` it or hand it on. Arguments are only borrowed.
+ * their offers and their filters can share one. Values are reference-counted: the caller owns a returned value, and
+ * must `drop` it or transfer it. Arguments are only borrowed.
  *
  * A small table remembers recent values by their hashes. A new value is usually one of them if there are few different
  * ones, as with equal tasks. So these stay in the cache, and are unpacked once for all their offers.

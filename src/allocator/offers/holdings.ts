@@ -1,4 +1,4 @@
-/** Changes of single holdings outside of cycles. The engine's ledger books them; the scheduler is told here. */
+/** Changes single holdings outside of cycles: updates the engine's ledger, and notifies the scheduler. */
 import { MeteError } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRef } from '../agents/agent-columns.js';
