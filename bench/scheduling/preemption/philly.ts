@@ -1,4 +1,4 @@
-/** Compares rules of preemption on a week of the Philly trace, and prints tables in Markdown (docs/comparisons.md). */
+/** Compares rules of preemption on a week of the Philly trace, and prints tables in Markdown (bench/README.md). */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
