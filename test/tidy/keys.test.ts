@@ -68,7 +68,7 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     ],
     'start instances after a revocation': [TEAMS, 'the jobs of a revoked certificate start nothing'],
   },
-  'a user of [another team](teams.md#two-teams-as-lists)': {
+  'a user of [another team](teams.md)': {
     'run its own jobs': [TEAMS, 'a job runs under the uid of its principal'],
     'find your job in `/jobs`, `/services`, the history or `mete why`': [TEAMS, 'another team sees none of them'],
     'read its output': [TEAMS, 'another team sees none of them'],
