@@ -12,8 +12,10 @@ import { type Person, SECURED_TEAMS } from './setups.js';
 
 const COLUMNS: readonly Person[] = ['alice', 'carol', 'bob', 'ops'];
 
-const TABLE = [...sectionOf('operate/teams.md', 'Who may do what').matchAll(/^\| `mete (.*)` \| (.*) \|$/gm)].map(
-  ([, command, cells]) => ({ command: command!, cells: cells!.split(' | ') }),
+const ROWS = [...sectionOf('operate/teams.md', 'Who may do what').matchAll(/^\| `mete (.*)` \| (.*) \|$/gm)];
+
+const TABLE = ROWS.flatMap(([, commands, cells]) =>
+  commands!.split('`, `mete ').map((command) => ({ command, cells: cells!.split(' | ') })),
 );
 
 /** These use no running cluster, or only test ones. */
