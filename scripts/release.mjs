@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ensureModules } from './lib/modules.mjs';
-import { toolchain } from './lib/native.mjs';
+import { COMPILER, portableObstacle } from './lib/portable-build.mjs';
 import { capture, npmCommand, ROOT, run, say } from './lib/process.mjs';
 import { checkVersion, cutChangelog, digestOf, provenanceOf } from './lib/release-notes.mjs';
 import { readJson, writeJson } from './lib/stamp.mjs';
@@ -58,14 +58,12 @@ function plan() {
   if (!/^git\+https:\/\/[^\s@"\\]+$/.test(repository)) {
     throw new Error(`provenance needs the public URL of the repository, without credentials\n${USAGE}`);
   }
-  const { compiler } = toolchain();
-  if (`${process.platform}-${process.arch}` !== 'linux-x64' || compiler === null) {
-    throw new Error('the package has binaries for Linux x64: release it there, with a C++ compiler');
-  }
+  const obstacle = portableObstacle();
+  if (obstacle !== null) throw new Error(`the binaries of the package cannot be built: ${obstacle}`);
   if (git('status', '--porcelain') !== '') throw new Error('there are uncommitted changes; commit or remove them');
   if (git('tag', '--list', `v${version}`) !== '') throw new Error(`the tag v${version} exists`);
   const today = new Date().toISOString().slice(0, 10);
-  return { version, repository, compiler, ...cutChangelog(read('CHANGELOG.md').toString(), version, today) };
+  return { version, repository, ...cutChangelog(read('CHANGELOG.md').toString(), version, today) };
 }
 
 /** @typedef {NonNullable<ReturnType<typeof plan>>} Plan */
@@ -81,12 +79,12 @@ function writeVersion({ version, repository, changelog }) {
 }
 
 /** @param {Plan} release @param {string} name of the package */
-function writeDocuments({ version, repository, compiler, notes }, name) {
+function writeDocuments({ version, repository, notes }, name) {
   const packed = read(`${OUT}/${name}`);
   const tools = {
     node: process.version,
     npm: output(...npmCommand(['--version', '--silent'])),
-    compiler: output(compiler, ['--version']).split('\n')[0] ?? '',
+    compiler: output(COMPILER, ['--version']).split('\n')[0] ?? '',
   };
   const build = { version, packed, repository, commit: git('rev-parse', 'HEAD'), lockFile: read('package-lock.json') };
   writeJson(`${OUT}/provenance.json`, provenanceOf({ ...build, tools }));

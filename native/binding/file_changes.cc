@@ -10,6 +10,17 @@
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+
+// The package is built with the headers of Linux 4.18, but also runs on kernels that report file handles.
+#ifndef FAN_REPORT_FID
+#define FAN_REPORT_FID 0x200
+#define FAN_ATTRIB 0x4
+#define FAN_MOVE 0xc0
+#define FAN_CREATE 0x100
+#define FAN_DELETE 0x200
+#define FAN_DELETE_SELF 0x400
+#define FAN_MOVE_SELF 0x800
+#endif
 #endif
 
 #include <algorithm>
@@ -87,7 +98,6 @@ int writeMapped(const Call& call) {
   return munmap(page, 1);
 }
 
-#ifdef FAN_REPORT_FID
 /** A hash of a `file_handle` that fits into a double. */
 double keyOfHandle(const char* handle) {
   unsigned length = 0;
@@ -126,7 +136,9 @@ int watchFiles(const Call& call) {
 }
 
 int readWatch(const Call& call) {
-  constexpr size_t HANDLE_AT = sizeof(fanotify_event_metadata) + sizeof(fanotify_event_info_fid);
+  // `fanotify_event_info_fid` has a header and the ID of the file system before the handle.
+  constexpr size_t INFO_BYTES = 12;
+  constexpr size_t HANDLE_AT = sizeof(fanotify_event_metadata) + INFO_BYTES;
   const Buffer<double> keys = call.doubles(1);
   char bytes[8192];
   const ssize_t length = read(descriptorAt(call, 0), bytes, std::min(sizeof bytes, keys.length * HANDLE_AT));
@@ -142,7 +154,6 @@ int readWatch(const Call& call) {
   }
   return count;
 }
-#endif
 
 int openInotify(const Call& call) {
   constexpr uint32_t OF_INODE = IN_ATTRIB | IN_MOVE_SELF | IN_DELETE_SELF | IN_DONT_FOLLOW;
@@ -184,8 +195,6 @@ std::vector<std::pair<const char*, napi_callback>> fileCalls() {
   calls.emplace_back("attributeBytes", fileCall<attributeBytes>);
   calls.emplace_back("writeMapped", fileCall<writeMapped>);
   calls.emplace_back("openInotify", fileCall<openInotify>);
-#endif
-#ifdef FAN_REPORT_FID
   calls.emplace_back("openWatch", fileCall<openWatch>);
   calls.emplace_back("watchFiles", fileCall<watchFiles>);
   calls.emplace_back("readWatch", fileCall<readWatch>);

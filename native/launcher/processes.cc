@@ -12,6 +12,11 @@
 #include <cstdlib>
 #include <cstring>
 
+// The package is built with the headers of Linux 4.18, but also runs on kernels that have this call.
+#ifndef SYS_pidfd_open
+#define SYS_pidfd_open 434
+#endif
+
 namespace mete::launcher {
 
 namespace {
@@ -166,11 +171,7 @@ std::string environmentOf(pid_t pid) {
 }
 
 int openProcess(pid_t pid) {
-#ifdef SYS_pidfd_open
   return static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
-#else
-  return -1;
-#endif
 }
 
 std::optional<int> exitStatusOf(int process, pid_t pid, uint64_t startTicks) {

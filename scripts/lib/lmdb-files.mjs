@@ -10,12 +10,14 @@ import { NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { capture, ROOT } from './process.mjs';
 
 /** They work with every version of Node. */
-const BINARIES = ['node.napi.glibc.node', 'node.napi.musl.node'];
+const GLIBC_BINARY = 'node.napi.glibc.node';
+const BINARIES = [GLIBC_BINARY, 'node.napi.musl.node'];
 /** The licenses of the C and C++ code in the binaries. */
 const NATIVE_LICENSES = ['lmdb/libraries/liblmdb/COPYRIGHT', 'lmdb/libraries/liblmdb/LICENSE', 'lz4/lib/LICENSE'];
 
-/** Writes the files to a folder. @param {string} outdir */
-export async function buildLmdbFiles(outdir) {
+/** Writes the files to a folder.
+ * @param {string} outdir @param {string} [glibcBinary] replaces lmdb's own binary for glibc */
+export async function buildLmdbFiles(outdir, glibcBinary) {
   const { metafile } = await build({
     ...NODE_BUNDLE,
     entryPoints: ['node_modules/lmdb/dist/index.cjs'],
@@ -36,4 +38,5 @@ export async function buildLmdbFiles(outdir) {
     const isStripped = capture('strip', ['--strip-unneeded', '-o', join(to, name), join(from, name)]).code === 0;
     if (!isStripped) copyFileSync(join(from, name), join(to, name));
   }
+  if (glibcBinary !== undefined) copyFileSync(glibcBinary, join(to, GLIBC_BINARY));
 }

@@ -20,10 +20,10 @@ import { ROOT, capture, captureLater, findProgram, say } from './process.mjs';
 import { hashOf, readJson, writeJson } from './stamp.mjs';
 
 const SOURCES = ['native/core', 'native/binding', 'native/launcher', 'native/sources.txt'];
-const INPUTS = [...SOURCES, 'CMakeLists.txt', 'binding.gyp'];
+export const INPUTS = [...SOURCES, 'CMakeLists.txt', 'binding.gyp'];
 const STAMP = 'build/addon.json';
 const LOG = 'build/addon.log';
-const CMAKE_JS = 'node_modules/cmake-js/bin/cmake-js';
+export const CMAKE_JS = 'node_modules/cmake-js/bin/cmake-js';
 const CMAKE_OUTPUT = 'build/Release/mete_engine.node';
 const GYP_OUTPUT = 'build-gyp/build/Release/mete_engine.node';
 

@@ -24,10 +24,28 @@ export function preparesPackage() {
   return canCompile() && !['ci', 'rebuild'].includes(process.env['npm_command'] ?? '');
 }
 
-/** Copies the native programs, if they can be built here. */
-function copyNative() {
-  ensureAddon();
-  const folder = BUILDS.find((name) => loadFailure(`${name}/${ADDON}`) === null);
+/** The binaries for a packed file, which may be installed on older systems. Null: those of this machine have to do. */
+async function portableBinaries() {
+  if (process.platform !== 'linux' || !['pack', 'publish'].includes(process.env['npm_command'] ?? '')) return null;
+
+  // Loaded here because the package, whose install script needs this file, does not have it.
+  const { buildPortable, portableObstacle } = await import('./portable-build.mjs');
+  let reason = portableObstacle();
+  try {
+    if (reason === null) return await buildPortable();
+  } catch (error) {
+    reason = /** @type {Error} */ (error).message;
+  }
+  say(`the package may need the glibc of this machine, because ${reason}; see docs/node/install.md`);
+  return null;
+}
+
+/** Copies the native programs, if they can be built here. @param {string} [portable] the folder of finished ones */
+function copyNative(portable) {
+  if (portable === undefined) ensureAddon();
+  const folder = (portable === undefined ? BUILDS : [portable]).find(
+    (name) => loadFailure(`${name}/${ADDON}`) === null,
+  );
   if (folder === undefined) return;
   const target = join(ROOT, 'prebuilds', `${process.platform}-${process.arch}`);
   mkdirSync(target, { recursive: true });
@@ -54,8 +72,9 @@ export async function ensurePackageParts() {
   const { buildLmdbFiles } = await import('./lmdb-files.mjs');
   const types = existsSync(join(dist, 'types.d.cts')) ? null : writeTypes();
   writeFileSync(join(dist, `${NOVEL}.br`), brotliCompressSync(readFileSync(join(ROOT, 'data', NOVEL))));
-  await buildLmdbFiles(join(dist, 'lmdb'));
+  const portable = await portableBinaries();
+  await buildLmdbFiles(join(dist, 'lmdb'), portable?.lmdb);
   await copyEtcd3(join(dist, 'etcd3'));
-  copyNative();
+  copyNative(portable?.own);
   await types;
 }

@@ -61,10 +61,12 @@ export function requireInPackage(name: string, otherwise?: string): unknown {
     if (otherwise === undefined) throw error;
     try {
       return load(otherwise);
-    } catch {
-      const reason = `it does not load: ${(error as Error).message.split('\n')[0]}`;
+    } catch (otherError) {
+      // A clone has no copy, so the other error is the one that matters.
+      const cause = ((error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND' ? otherError : error) as Error;
+      const reason = `it does not load: ${cause.message.split('\n')[0]}`;
       const hint = `install the package ${otherwise} beside mete`;
-      throw new MeteError('NOT_AVAILABLE', { field: 'package', value: otherwise, reason, hint, cause: error });
+      throw new MeteError('NOT_AVAILABLE', { field: 'package', value: otherwise, reason, hint, cause });
     }
   }
 }

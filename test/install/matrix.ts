@@ -10,6 +10,7 @@ import { PROBLEMS } from '../../bench/problems.js';
 import { COPYING_MODULES } from '../../scripts/lib/copied-packages.mjs';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { portableObstacle } from '../../scripts/lib/portable-build.mjs';
 import { filesBelow } from '../../scripts/lib/stamp.mjs';
 import { runEveryCommand, runProblem } from './every-command.js';
 import { InstalledProgram } from './installed-program.js';
@@ -18,6 +19,7 @@ import { MAIN_USES } from './main-uses.js';
 import { originalUwsArguments } from './original-uws.js';
 import { PROGRAMS, SEEN } from './programs.js';
 import { Project, tool } from './project.js';
+import { assertLoadsOnOldestGlibc } from './symbol-versions.js';
 import { TOOL_CHECKS } from './tools.js';
 import { TYPE_CHECKS } from './types.js';
 
@@ -73,6 +75,12 @@ quick(`npm, install scripts off: at most ${MAX_MB} MB, and the command line has 
   assert.match(version, /engine: native/);
   assert.match(project.run(['node_modules/.bin/mete', '--help']).stdout, /^Usage: mete/i);
   if (parseInt(process.versions.node) <= 22) assert.match(version, /the copy of uWebSockets\.js in mete/);
+});
+
+quick('no binary needs newer system libraries than Node', (t) => {
+  const obstacle = portableObstacle();
+  if (obstacle !== null) t.skip(`the package is only for this machine's glibc: ${obstacle}`);
+  else assertLoadsOnOldestGlibc(installed(t));
 });
 
 quick('the package has the modules that the tests run', async (t) => {
