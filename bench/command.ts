@@ -14,7 +14,8 @@ import { hasPhases } from './harness/phases.js';
 import type { Case, Problem } from './harness/problem.js';
 import type { BenchRecord, RunRecord, Verdict } from './harness/record.js';
 import { reportHtml } from './harness/report-html.js';
-import { caseText, closingText, verdictText } from './harness/report-text.js';
+import { pipedCase, pipedClosing } from './harness/report-pipe.js';
+import { answerTo, caseText, closingText, summaryOf, verdictText } from './harness/report-text.js';
 import { casesOf, findAbsent, type Findings, forkingRunner, plannedJobs, runSession } from './harness/session.js';
 import { watchedRunner } from './harness/watched-runner.js';
 
@@ -90,6 +91,12 @@ function show(options: BenchOptions, text: string): void {
   else console.log(text);
 }
 
+/** If a script reads the tables, their answer goes to standard error. */
+function showPiped(options: BenchOptions, answer: string | null, text: string): void {
+  if (answer !== null) console.error(answer);
+  show(options, text);
+}
+
 function terminalFor(options: BenchOptions): TerminalSize {
   return terminalOf(usesStandardOutput(options) ? process.stderr : process.stdout);
 }
@@ -118,7 +125,8 @@ function report(
   };
   const { isOverview, problems } = options;
   const terminal = terminalFor(options);
-  show(options, closingText(record, problems, { terminal, isOverview }));
+  if (terminal.isTerminal) show(options, closingText(record, problems, { terminal, isOverview }));
+  else showPiped(options, summaryOf(record, problems, isOverview), pipedClosing(record, problems, isOverview));
   for (const sorter of sorters) show(options, paragraph(`sorter: ${sorterText(sorter)}`, terminal, '  '));
 
   const hasJson = options.json === null || tryWrite('--json', options.json, `${JSON.stringify(record, null, 1)}\n`);
@@ -150,7 +158,10 @@ async function runAndShow(options: BenchOptions, script: string, stop: AbortSign
   const layout = { terminal: terminalFor(options), isOverview, isTitleFirst };
   const showCase = (problem: Problem, one: Case, runs: readonly RunRecord[]): void => {
     // What --html adds to the overview is only for the page.
-    if (!isOverview || hasPhases(problem)) show(options, `${caseText(problem, one, runs, layout)}\n`);
+    if (isOverview && !hasPhases(problem)) return;
+
+    if (layout.terminal.isTerminal) show(options, `${caseText(problem, one, runs, layout)}\n`);
+    else showPiped(options, answerTo(problem, runs), `${pipedCase(problem, one, runs, isOverview)}\n`);
   };
 
   const absent = await findAbsent(options);

@@ -5,10 +5,11 @@ import { errorMessage, invalid } from '../../src/base/errors.js';
 import { printableCell } from '../../src/base/printable.js';
 import { readSide } from '../../src/clients/cli/compared-runs.js';
 import { plainBlocks } from '../../src/clients/cli/help/format.js';
+import type { CommandContext } from '../../src/clients/cli/context.js';
 import { gateAnswer, readThreshold, reportGate, THRESHOLD_HELP } from '../../src/clients/cli/regression-gate.js';
 import { ExitCode, printError } from '../../src/clients/cli/report-error.js';
-import { paragraph, PIPE, resultTable, terminalOf } from '../../src/clients/cli/result-text.js';
-import type { TerminalSize } from '../../src/clients/cli/table.js';
+import { paragraph, printAnswer, resultTable, terminalOf } from '../../src/clients/cli/result-text.js';
+import { formatTable, type TerminalSize, wrapWords } from '../../src/clients/cli/table.js';
 import { timesText } from '../../src/charts/units.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
 import type { Change, Side } from '../../src/sim/report/regression.js';
@@ -18,7 +19,7 @@ import { amountText } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption, recordFaults, type RunRecord } from './record.js';
 import { hasPhases, inPhase } from './phases.js';
-import { prose } from './report-text.js';
+import { markedRatio, markedSpread, MARKS_LEGEND } from './report-pipe.js';
 import { labelOf } from './rows.js';
 import { type Estimate, estimate, samplesByProcess, spreadText } from './spread.js';
 import { BUSY_WARNING } from './watched-runner.js';
@@ -29,8 +30,6 @@ const HELP = [
   'compare results of mete bench --json; A is the baseline. Each is a file, or a\ndirectory with several runs of one version',
   ...plainBlocks({ Options: [['--threshold PERCENT', THRESHOLD_HELP]] }),
 ].join('\n\n');
-
-type Print = (line: string) => void;
 
 function readRecord(path: string): BenchRecord {
   const hint = 'give a file written by mete bench --json';
@@ -101,6 +100,17 @@ function tableOf(pair: Pair, figures: number, terminal: TerminalSize): string {
   return resultTable(['step', 'A', '', 'B', '', 'B / A', 'B is'], rows, terminal);
 }
 
+/** Scripts rely on this layout. */
+function pipedTableOf({ title, steps }: Pair): string {
+  const rows = steps.map(({ name, format, ...runs }) => {
+    const before = summaryOf(runs.before);
+    const after = summaryOf(runs.after);
+    const cells = [before, after].flatMap((side) => [format(side.median), markedSpread(side)]);
+    return [printableCell(name), ...cells, markedRatio(after, before)];
+  });
+  return `\n${wrapWords(title, 80, '  ')}\n${formatTable(['step', 'A', '', 'B', '', 'B / A'], rows)}`;
+}
+
 function failuresOf(name: string, { failures, verdicts }: BenchRecord): string[] {
   return [
     ...failures.map((failure) => {
@@ -115,11 +125,12 @@ function failuresOf(name: string, { failures, verdicts }: BenchRecord): string[]
 }
 
 /** The versions, machines and warnings of a side. */
-function conditionsOf(label: string, { name, runs }: Side<BenchRecord>): Set<string> {
+function conditionsOf(label: string, { name, runs }: Side<BenchRecord>, isNamed: boolean): Set<string> {
   const records = runs.map(({ result }) => result);
   const warnings = records.flatMap((record) => record.runs).flatMap((run) => run.warnings);
   const heading = ({ version, node, machine }: BenchRecord): string =>
-    `${label}: ${counted(runs.length, 'run')}, mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus} (${name})`;
+    `${label}: ${counted(runs.length, 'run')}, mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus}` +
+    (isNamed ? ` (${name})` : '');
 
   return new Set([...records.map(heading), ...warnings.map((warning) => `   warning: ${warning}`)]);
 }
@@ -195,9 +206,9 @@ export function compareRecords(
   b: Side<BenchRecord>,
   threshold: number | null,
   problems: readonly Problem[],
-  out: Print,
-  terminal: TerminalSize = PIPE,
+  context: Pick<CommandContext, 'out' | 'err' | 'terminal'>,
 ): number {
+  const { out, err, terminal } = context;
   const say = (line: string): void => out(paragraph(printableCell(line), terminal, '  '));
   const pairs = distinctRuns(a)
     .map((run) =>
@@ -214,13 +225,23 @@ export function compareRecords(
 
   const figures = pairs.flatMap((pair) => pair.steps.map((step) => shifted(step, pair, changes.length)));
   const answer = threshold === null ? shiftAnswer(figures, a.name, b.name) : gateAnswer(comparison, threshold);
-  out(`${prose(printableCell(answer), terminal)}\n`);
+  printAnswer(answer, context);
 
-  for (const line of [...conditionsOf('A', a), ...conditionsOf('B', b)]) say(line);
-  for (const name of onlyIn(b, a)) say(`only B has ${name}`);
-  if (threshold === null) for (const fault of comparison.faults) say(`warning: ${fault}`);
-  for (const pair of pairs)
-    out(`\n${paragraph(pair.title, terminal, '  ')}\n${tableOf(pair, changes.length, terminal)}`);
+  const conditions = [...conditionsOf('A', a, terminal.isTerminal), ...conditionsOf('B', b, terminal.isTerminal)];
+  const additions = onlyIn(b, a).map((name) => `only B has ${name}`);
+  const warnings = threshold === null ? comparison.faults.map((fault) => `warning: ${fault}`) : [];
+  if (terminal.isTerminal) {
+    for (const line of [...conditions, ...warnings]) say(line);
+    for (const pair of pairs)
+      out(`\n${paragraph(pair.title, terminal, '  ')}\n${tableOf(pair, changes.length, terminal)}`);
+    if (additions.length > 0) out('');
+    for (const line of additions) say(line);
+  } else {
+    for (const line of additions) err(printableCell(line));
+    for (const line of conditions) say(line);
+    for (const pair of pairs) out(pipedTableOf(pair));
+    for (const line of ['', ...MARKS_LEGEND, ...warnings]) say(line);
+  }
 
   return threshold === null ? ExitCode.OK : reportGate(comparison, threshold, out, terminal);
 }
@@ -251,7 +272,8 @@ export function runCompare(args: string[], problems: readonly Problem[]): number
 
     const threshold = values.threshold === undefined ? null : readThreshold(values.threshold);
     const [a, b] = positionals.map((path) => readSide(path, readRecord));
-    return compareRecords(a!, b!, threshold, problems, console.log, terminalOf(process.stdout));
+    const context = { out: console.log, err: console.error, terminal: terminalOf(process.stdout) };
+    return compareRecords(a!, b!, threshold, problems, context);
   } catch (error) {
     return printError(error, console.error);
   }

@@ -1,5 +1,5 @@
 /** Terminal output: an answer and a table for each case, then the method, the machine and what has failed. */
-import { paragraph, PIPE, resultTable } from '../../src/clients/cli/result-text.js';
+import { paragraph, resultTable } from '../../src/clients/cli/result-text.js';
 import type { TerminalSize } from '../../src/clients/cli/table.js';
 import { caseAnswer, leadOf, overallAnswer } from './answer.js';
 import { digits } from './numbers.js';
@@ -16,11 +16,6 @@ export interface Layout {
   readonly isTitleFirst: boolean;
 }
 
-/** Unlike the rows that scripts look for, sentences are also wrapped in a pipe. */
-export function prose(text: string, { columns }: TerminalSize): string {
-  return paragraph(text, { isTerminal: true, columns });
-}
-
 function tableText(figures: CaseFigures, terminal: TerminalSize): string {
   const { head, lines } = tableOf(figures);
   const rows = lines.flatMap(({ row, cells: [name, ...cells] }) => {
@@ -30,7 +25,7 @@ function tableText(figures: CaseFigures, terminal: TerminalSize): string {
   return resultTable(head, rows, terminal);
 }
 
-function workLines(runs: readonly RunRecord[]): string[] {
+export function workLines(runs: readonly RunRecord[]): string[] {
   return runs.flatMap(({ contender, counters }) => {
     if (counters === null) return [];
 
@@ -48,7 +43,18 @@ export function warningsOf(runs: readonly RunRecord[]): string[] {
   });
 }
 
-/** Without runs, the case has failed. */
+/** Null if the case has failed. */
+export function answerTo(problem: Problem, runs: readonly RunRecord[]): string | null {
+  return runs.every(({ measurements }) => measurements.length === 0) ? null : caseAnswer(figuresOf(problem, runs));
+}
+
+/** The common answer of several cases; null if one case speaks for the run. */
+export function summaryOf(record: BenchRecord, problems: readonly Problem[], isOverview: boolean): string | null {
+  const cases = casesIn(record, problems);
+  if (cases.length < 2 || leadOf(cases, isOverview) !== null) return null;
+  return `Summary: ${overallAnswer(cases, record, isOverview)}`;
+}
+
 export function caseText(problem: Problem, one: Case, runs: readonly RunRecord[], layout: Layout): string {
   const { terminal, isOverview, isTitleFirst } = layout;
   const size = sizeText(one.size);
@@ -57,16 +63,16 @@ export function caseText(problem: Problem, one: Case, runs: readonly RunRecord[]
     terminal,
     '  ',
   );
-  if (runs.every(({ measurements }) => measurements.length === 0)) return title;
+  const found = answerTo(problem, runs);
+  if (found === null) return title;
 
-  const figures = figuresOf(problem, runs);
-  const answer = prose(caseAnswer(figures), terminal);
+  const answer = paragraph(found, terminal);
   const hasCold = hasPhases(problem) && !isOverview;
   const cold = hasCold ? ['', COLD_TITLE, tableText(figuresOf(problem, runs, 'cold'), terminal)] : [];
   const remarks = [...(isOverview ? [] : workLines(runs)), ...warningsOf(runs)];
   return [
     ...(isTitleFirst ? [title, '', answer, ''] : [answer, '', title]),
-    tableText(figures, terminal),
+    tableText(figuresOf(problem, runs), terminal),
     ...cold,
     ...remarks.map((line) => paragraph(line, terminal, '  ')),
   ].join('\n');
@@ -95,15 +101,15 @@ function methodText(cases: readonly CaseFigures[]): string {
   ].join(' ');
 }
 
-/** The text after all tables. Several cases get a common answer. */
+/** The text after all tables. */
 export function closingText(
   record: BenchRecord,
   problems: readonly Problem[],
-  { terminal, isOverview }: Omit<Layout, 'isTitleFirst'> = { terminal: PIPE, isOverview: false },
+  { terminal, isOverview }: Omit<Layout, 'isTitleFirst'>,
 ): string {
   const { version, commit, node, machine, absent, failures, verdicts } = record;
   const cases = casesIn(record, problems);
-  const hasSummary = cases.length > 1 && leadOf(cases, isOverview) === null;
+  const summary = summaryOf(record, problems, isOverview);
   const lines = [
     `mete ${version}${commit === 'unknown' ? '' : `, commit ${commit}`}, Node ${node}, ${machine.cpu} x ${machine.cpus}`,
     ...absent.map(({ contender, reason }) => `not run: ${contender}: ${reason}`),
@@ -111,8 +117,8 @@ export function closingText(
     ...failures.map(failureText),
   ];
   return [
-    ...(hasSummary ? [prose(`Summary: ${overallAnswer(cases, record, isOverview)}`, terminal), ''] : []),
-    ...(cases.length === 0 ? [] : [prose(methodText(cases), terminal)]),
+    ...(summary === null ? [] : [paragraph(summary, terminal), '']),
+    ...(cases.length === 0 ? [] : [paragraph(methodText(cases), terminal)]),
     ...lines.map((line) => paragraph(line, terminal, '  ')),
   ].join('\n');
 }

@@ -25,7 +25,7 @@ export interface CaseFigures {
   readonly mainRows: readonly Row[];
 }
 
-function estimateOf({ measurements }: RunRecord, step: string): Estimate | null {
+export function estimateOf({ measurements }: RunRecord, step: string): Estimate | null {
   const found = measurements.find(({ metric }) => metric === step);
   return found === undefined ? null : { ...estimate(samplesByProcess(found)), median: found.median };
 }

@@ -4,16 +4,22 @@ import { test } from 'node:test';
 import { compareRecords } from '../../bench/harness/compare-records.js';
 import { BUSY_WARNING } from '../../bench/harness/watched-runner.js';
 import { readThreshold } from '../../src/clients/cli/regression-gate.js';
+import { PIPE } from '../../src/clients/cli/result-text.js';
 import { sideOf } from '../sim/report/sides.js';
-import { recordOf, runOf, toy } from './fixtures.js';
+import { recordOf, runOf, TERMINAL, toy } from './fixtures.js';
 
 const timed = (...samples: number[]) => recordOf([runOf('native', 'small', samples)]);
 
+function compare(a, b, threshold: number | null, terminal = PIPE) {
+  const [out, err]: string[][] = [[], []];
+  const context = { out: (line) => void out.push(line), err: (line) => void err.push(line), terminal };
+  return { code: compareRecords(a, b, threshold, [toy], context), out, err };
+}
+
 /** The exit code and the last line. */
 function gate(later, threshold: number | null = 0.2, baseline = timed(9, 10, 11)): string {
-  const lines: string[] = [];
-  const code = compareRecords(sideOf('A', baseline), sideOf('B', later), threshold, [toy], (line) => lines.push(line));
-  return `${code} ${lines.at(-1)}`;
+  const { code, out } = compare(sideOf('A', baseline), sideOf('B', later), threshold);
+  return `${code} ${out.at(-1)}`;
 }
 
 test('the noise is that between records, not that within one', () => {
@@ -44,9 +50,8 @@ test('a failed or missing run does not pass', () => {
 });
 
 function printed(baseline, later, threshold: number | null = null): string {
-  const lines: string[] = [];
-  compareRecords(sideOf('old', baseline), sideOf('new', later), threshold, [toy], (line) => lines.push(line));
-  return lines.join('\n').replace(/^[^]*?\n\n/, (answer) => `${answer.trim().replaceAll('\n', ' ')}\n`);
+  const { out } = compare(sideOf('old', baseline), sideOf('new', later), threshold, TERMINAL);
+  return out.join('\n').replace(/^[^]*?\n\n/, (answer) => `${answer.trim().replaceAll('\n', ' ')}\n`);
 }
 
 test('the answer comes first, and claims no difference that single runs or the noise could explain', () => {
@@ -66,6 +71,20 @@ test('what only one side has is named, and a new case fails no gate', () => {
   assert.match(printed(timed(10), more), /^only B has toy, typescript: 2 things$/m);
   assert.match(printed(more, timed(10)), /^warning: B lacks toy, typescript: 2 things$/m);
   assert.match(gate(more), /^0 passed/);
+});
+
+test('a pipe gets the table of 0.5.0, and the answer goes to standard error', () => {
+  const { out, err } = compare(sideOf('old', timed(9, 10, 11)), sideOf('new', timed(19, 20, 21)), null);
+  assert.deepEqual(out.join('\n').split('\n').slice(0, 7), [
+    'A: 1 run, mete 0.1.0, Node v20.0.0, a cpu x 2',
+    'B: 1 run, mete 0.1.0, Node v20.0.0, a cpu x 2',
+    '',
+    'toy, native: 2 things',
+    'step       A            B       B / A',
+    '-----  -----  ----  -----  ---  -----',
+    'count  10 ms  ±10%  20 ms  ±5%     2x',
+  ]);
+  assert.match(err.join('\n'), /^One run cannot tell new from old/);
 });
 
 test('a threshold needs its percent sign', () => {

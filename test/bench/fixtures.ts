@@ -73,9 +73,11 @@ export function recordOf(runs: readonly RunRecord[]): BenchRecord {
   };
 }
 
+export const TERMINAL = { isTerminal: true, columns: 80 };
+
 /** What a terminal of 80 columns shows for the runs of one problem. */
 export function textOf(shown: Problem, record: BenchRecord, isOverview = true): string {
-  const layout = { terminal: { isTerminal: true, columns: 80 }, isOverview, isTitleFirst: false };
+  const layout = { terminal: TERMINAL, isOverview, isTitleFirst: false };
   const cases = runsByCase(shown, record).map((runs) =>
     caseText(shown, { name: runs[0].case, size: runs[0].size }, runs, layout),
   );

@@ -8,13 +8,12 @@ import { measureCase } from '../../bench/harness/measure-case.js';
 import type { Problem } from '../../bench/harness/problem.js';
 import { recordFaults } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
-import { caseText, closingText } from '../../bench/harness/report-text.js';
+import { pipedCase, pipedClosing } from '../../bench/harness/report-pipe.js';
 import { casesOf, type Job, type JobResult, runSession } from '../../bench/harness/session.js';
 import { estimate, gainOf, gainText, spreadText } from '../../bench/harness/spread.js';
 import { quantile, thinned } from '../../bench/harness/statistics.js';
-import { PIPE } from '../../src/clients/cli/result-text.js';
 import { PROBLEMS } from '../../bench/problems.js';
-import { outcomeOf, recordOf, runOf, toy } from './fixtures.js';
+import { outcomeOf, recordOf, runOf, textOf, toy } from './fixtures.js';
 
 function optionsOf(line: string, all: readonly Problem[] = [toy]): BenchOptions {
   const request = readOptions(line.split(' ').filter(Boolean), all);
@@ -209,16 +208,28 @@ test('the report shows the failure of a case instead of its figures', () => {
   const failures = [{ problem: 'toy', case: 'small', reason: 'they differ' }];
   const html = reportHtml({ ...recordOf([]), failures }, [toy]);
   assert.match(html, /1 case failed\.[^]*FAILED toy small: they differ/);
-  assert.match(closingText({ ...recordOf([]), failures }, []), /FAILED toy small: they differ/);
+  assert.match(textOf(toy, { ...recordOf([]), failures }, false), /^FAILED toy small: they differ$/m);
+  assert.match(pipedClosing({ ...recordOf([]), failures }, [toy], false), /^FAILED toy small: they differ$/m);
 });
 
 test('the table shows medians, their ratio, work counters and warnings', () => {
   const runs = [runOf('typescript', 'small', [2, 4, 9]), { ...runOf('objects', 'small', [8]), warnings: ['coarse'] }];
-  const text = caseText(toy, toy.scales.quick[0]!, runs, { terminal: PIPE, isOverview: false, isTitleFirst: false });
+  const text = textOf(toy, recordOf(runs), false);
   assert.match(text, /TypeScript +object model/);
   assert.match(text, /count +4 ms +8 ms +too few samples$/m);
   assert.match(text, /work of typescript: 1 cycles, 10 visits/);
   assert.match(text, /warning, objects: coarse/);
+});
+
+test('a pipe gets the table of 0.5.0: contenders by name and in their order, with one unit for a step', () => {
+  const runs = [runOf('typescript', 'small', [2000, 4000, 90_000]), runOf('objects', 'small', [0.5])];
+  assert.deepEqual(pipedCase(toy, toy.scales.quick[0]!, runs, false).split('\n').slice(0, 5), [
+    'Toy: counts <things>',
+    '  toy small: 2 things',
+    '                           typescript               objects',
+    '  count        4,000 ms >99%  ?8,000x  0.5 ms            1x',
+    '  peak memory     50 MB                 50 MB',
+  ]);
 });
 
 test('the command line accepts problems, engines and a grid of sizes, and reports errors', () => {

@@ -7,6 +7,7 @@ import { type BenchOptions, readOptions } from '../../bench/harness/options.js';
 import type { ContenderName, Problem } from '../../bench/harness/problem.js';
 import type { BenchRecord, RunRecord } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
+import { pipedCase } from '../../bench/harness/report-pipe.js';
 import { summarize } from '../../bench/harness/statistics.js';
 import overview from '../../bench/allocator/overview/scenario.js';
 import { textOf } from './fixtures.js';
@@ -59,6 +60,11 @@ test('the overview begins with the answer for a cluster in use, and has one tabl
   assert.match(text, /\n {2}add agents +2 µs +10 µs +5× as fast +±10% +905 ms\n/);
   assert.match(text, /Mesos \*\n[^]*\*\sMesos'\sown\sbenchmarks,\sfrom\sanother\srun/);
   assert.doesNotMatch(text, /999 ms/);
+});
+
+test('a pipe gets the table of 0.5.0, with cold and warm times in one row', () => {
+  const lines = pipedCase(overview, overview.scales.default[0]!, BOTH, true).split('\n');
+  assert.ok(lines.includes('  add agents           999 ms  12.3 s ?12.4x    2 µs   10 µs     5x ±10%  905 ms'));
 });
 
 test('as a named problem, the overview also shows the cold times', () => {

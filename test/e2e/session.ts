@@ -29,6 +29,8 @@ const DOCUMENTED = { master: '127.0.0.1:5050', agent: '127.0.0.1:5051' };
 const READS = /^(?:mete (?:agents|tasks|logs|status|jobs?|why|services|history|files|version)|curl|cat|grep)\b/;
 /** Other commands of mete run within the test process, as on a terminal. */
 const NEEDS_SHELL = /^(?!mete )|^mete (?:bench|load)\b|[|<>$]/;
+/** Into a pipe it prints other tables than those of the manual. */
+const NEEDS_TERMINAL = /^mete bench\b/;
 /** On a slow machine, a command says what it waits for. An error has a code. */
 const NOTICE = /^mete: (?![A-Z_]+: ).*\n/gm;
 /** The pages are recorded as root. */
@@ -151,7 +153,10 @@ async function execute(session: Session, command: string): Promise<string> {
   };
   if (NEEDS_SHELL.test(command.replace(/'[^']*'/g, ''))) {
     const env = { ...environment, PATH: `${directory}/.bin:${process.env['PATH']}`, TMPDIR: session.ground.directory };
-    const { stdout, status } = spawnSync('sh', ['-c', `exec 2>&1 < /dev/null; ${command}`], {
+    const [program, ...args] = NEEDS_TERMINAL.test(command)
+      ? ['script', '--quiet', '--return', '--command', `stty cols 80 -onlcr; ${command}`, '/dev/null']
+      : ['sh', '-c', `exec 2>&1 < /dev/null; ${command}`];
+    const { stdout, status } = spawnSync(program, args, {
       env,
       encoding: 'utf8',
       timeout: COMMAND_TIMEOUT_MS,

@@ -1,6 +1,6 @@
 /**
  * The layout of the results of benchmarks, load tests and simulations. On a terminal nothing is wider than the window,
- * and nothing is cut off. In a pipe no line is broken, so that scripts find each row by its label.
+ * and nothing is cut off. Scripts read a pipe, so there no line is broken, and tables keep their released layout.
  */
 import { printableCell } from '../../base/printable.js';
 import type { CommandContext } from './context.js';
@@ -135,7 +135,12 @@ function blockLines(block: readonly Column[], room: number): { readonly top: str
  * only a text is a heading across all columns.
  */
 export function resultTable(head: Cells, rows: readonly (Cells | string)[], terminal: TerminalSize): string {
-  const room = terminal.isTerminal ? terminal.columns : Infinity;
+  if (!terminal.isTerminal) {
+    const cells = rows.map((row) => (typeof row === 'string' ? [row] : row).map(printableCell));
+    return formatTable(head.map(printableCell), cells);
+  }
+
+  const room = terminal.columns;
   const body = rows.filter((row) => typeof row !== 'string');
   const columns = head.map((title, at) =>
     columnOf(
