@@ -208,6 +208,11 @@ test('a simulation answers with its waits, or with the figures in which its runs
     /^Waits, fairness and shares hardly differ between drf and/,
   );
 
+  assert.match(
+    (await sim('two-resources', '--policy', 'drf,coarse,hdrf')).err,
+    /^With coarse, the fairness index is lowest: 0\.5, against about [\d.]+ with the 2 other policies\./,
+  );
+
   const two = [
     'trace',
     file('two.csv', 'submit,duration,cpu,mem,count', '0,60,1,64,2'),

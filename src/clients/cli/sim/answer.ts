@@ -12,8 +12,8 @@ const MIN_SHARE_GAP = 0.05;
 /** A figure that may tell runs apart. */
 interface Contrast {
   readonly title: string;
-  /** What the best run does, before its value. */
-  readonly claim: string;
+  /** What the best and the worst run do, before their values. */
+  readonly claims: { readonly best: string; readonly worst: string };
   readonly unit: string;
   readonly better: 'more' | 'less';
   readonly values: readonly number[];
@@ -26,7 +26,8 @@ export function isClear(a: number, b: number): boolean {
 
 function tailWaits(results: readonly SimulationResult[]): Contrast {
   const values = results.map(({ waitingMs }) => waitingMs.p99);
-  return { title: 'Wait of a task, p99', claim: 'the p99 wait is shortest', unit: 'ms', better: 'less', values };
+  const claims = { best: 'the p99 wait is shortest', worst: 'the p99 wait is longest' };
+  return { title: 'Wait of a task, p99', claims, unit: 'ms', better: 'less', values };
 }
 
 /** The figures in which the runs differ, the most telling one first. A role's share comes last. */
@@ -35,20 +36,20 @@ function contrastsOf(results: readonly SimulationResult[]): Contrast[] {
   const ofAll: Contrast[] = [
     {
       title: 'Time until all tasks end',
-      claim: 'all tasks end soonest',
+      claims: { best: 'all tasks end soonest', worst: 'the last task ends latest' },
       ...time,
       values: results.map(({ makespanMs }) => makespanMs),
     },
     {
       title: 'Wait of a task, median',
-      claim: 'the median wait is shortest',
+      claims: { best: 'the median wait is shortest', worst: 'the median wait is longest' },
       ...time,
       values: results.map(({ waitingMs }) => waitingMs.p50),
     },
     tailWaits(results),
     {
       title: 'Fairness; 1 means equal shares',
-      claim: 'the fairness index is highest',
+      claims: { best: 'the fairness index is highest', worst: 'the fairness index is lowest' },
       unit: '',
       better: 'more',
       values: results.map(({ fairness }) => fairness ?? NaN),
@@ -58,7 +59,7 @@ function contrastsOf(results: readonly SimulationResult[]): Contrast[] {
     const values = results.map(({ roles }) => roles[at]!.meanShare);
     return {
       title: `Mean share of ${name}`,
-      claim: `the role ${name} gets its largest share`,
+      claims: { best: `the role ${name} gets its largest share`, worst: `the role ${name} gets its smallest share` },
       unit: 'share',
       better: 'more',
       values,
@@ -74,16 +75,22 @@ function contrastsOf(results: readonly SimulationResult[]): Contrast[] {
   return [...clearest(ofAll), ...clearest(wide).slice(0, 1)];
 }
 
-/** Names the best run and the worst, and counts those that are about as good as the best. */
-function contrastSentence({ claim, unit, better, values }: Contrast, labels: readonly string[]): string {
+/** Begins with the run that stands out: the best one, or the worst if most of the others are about as good as the best. */
+function contrastSentence({ claims, unit, better, values }: Contrast, labels: readonly string[]): string {
   const order = values.map((value, at) => ({ value, text: valueText(value, unit), label: labels[at]! }));
   order.sort((a, b) => (better === 'less' ? a.value - b.value : b.value - a.value));
   const best = order[0]!;
   const worst = order.at(-1)!;
 
   const alike = order.slice(1, -1).filter(({ value }) => !isClear(value, best.value)).length;
-  const others = alike === 0 ? '' : ` (${counted(alike, 'other comes', 'others come')} close)`;
-  return `With ${best.label}${others}, ${claim}: ${best.text}, against ${worst.text} with ${worst.label}.`;
+  if (2 * alike >= order.length - 1) {
+    const some = alike + 2 === order.length ? '' : `${alike + 1} of `;
+    const others = `about ${best.text} with ${some}the ${order.length - 1} other policies`;
+    return `With ${worst.label}, ${claims.worst}: ${worst.text}, against ${others}.`;
+  }
+
+  const close = alike === 0 ? '' : ` (${counted(alike, 'other comes', 'others come')} close)`;
+  return `With ${best.label}${close}, ${claims.best}: ${best.text}, against ${worst.text} with ${worst.label}.`;
 }
 
 function runAnswer({ submitted, open, makespanMs, waitingMs, used }: SimulationResult): string {
