@@ -1,7 +1,8 @@
 /** The time that a long run still needs, for its line of progress. */
 
-/** Before this time, the pace says little. */
+/** Before this time and this share of the work, the pace says little. */
 const MIN_ELAPSED_MS = 1000;
+const MIN_DONE_SHARE = 0.01;
 
 /** `40 s`, `3 min`. */
 export function roughTime(ms: number): string {
@@ -11,7 +12,7 @@ export function roughTime(ms: number): string {
 
 /** `, about 40 s left` if the rest goes at the pace so far; '' while that is unknown. */
 export function timeLeftText(elapsedMs: number, doneShare: number): string {
-  if (elapsedMs < MIN_ELAPSED_MS || !(doneShare > 0 && doneShare < 1)) return '';
+  if (elapsedMs < MIN_ELAPSED_MS || !(doneShare >= MIN_DONE_SHARE && doneShare < 1)) return '';
   return `, about ${roughTime((elapsedMs * (1 - doneShare)) / doneShare)} left`;
 }
 
