@@ -97,9 +97,9 @@ export default problem<Load>({
       { name: 'no-op', size: { module: 'no-op', amount: 100 }, contenders: ['cluster'] },
     ],
     quick: [
-      { name: 'words', size: { module: 'words', amount: 50 }, contenders: ['worker', 'cluster'] },
-      { name: 'pi', size: { module: 'pi', amount: 100_000_000 }, contenders: ['threads', 'cluster'] },
-      { name: 'no-op', size: { module: 'no-op', amount: 10_000 }, contenders: ['cluster'] },
+      { name: 'words', size: { module: 'words', amount: 10 }, contenders: ['worker', 'cluster'] },
+      { name: 'pi', size: { module: 'pi', amount: 20_000_000 }, contenders: ['threads', 'cluster'] },
+      { name: 'no-op', size: { module: 'no-op', amount: 3000 }, contenders: ['cluster'] },
     ],
     default: [
       { name: 'words', size: { module: 'words', amount: 50 }, contenders: ['worker', 'cluster'] },

@@ -84,7 +84,7 @@ export default problem<Work>({
   compared: ['two-workers', 'one-worker'],
   scales: {
     tiny: [{ name: 'large', size: { points: 400_000, copies: 1 } }],
-    quick: [{ name: 'large', size: { points: 20_000_000, copies: 4 } }],
+    quick: [{ name: 'large', size: { points: 5_000_000, copies: 2 } }],
     default: [{ name: 'large', size: { points: 1_000_000_000, copies: 200 }, processes: 3 }],
   },
   contenders: {
