@@ -1,0 +1,113 @@
+/**
+ * Sorts agents into families by their ratio of memory to cpus, so that a task can go to the agents that suit it
+ * (docs/internals/allocator/families.md). Stated demand and the scheduler of jobs both use these rules.
+ */
+
+/** The cpus and the memory of an agent or a task, in thousandths. */
+export interface Size {
+  readonly cpus: number;
+  readonly mem: number;
+}
+
+export interface AgentSize extends Size {
+  readonly hasGpus: boolean;
+}
+
+/** Families count once running and waiting work needs this part of the cluster's cpus, or of its memory. */
+export const BUSY_LOAD = 0.5;
+
+/** The ratios in a family differ by at most this factor, and the lowest ratios of two families by at least the other. */
+const WIDEST_FAMILY = 1.25;
+const NARROWEST_FAMILY = 1.1;
+
+/** An agent is large if it has more than so many times the cpus, or the memory, of all but the rare agents. */
+const LARGE = 1.5;
+/** Fewer than one in so many agents are rare, and so is a single one. */
+const RARE = 10;
+
+/** Bounds that give a ratio to sizes without cpus or without memory. */
+const LOWEST_RATIO = 2 ** -60;
+const HIGHEST_RATIO = 2 ** 60;
+
+export function ratioOf({ cpus, mem }: Size): number {
+  if (mem === 0) return LOWEST_RATIO;
+  return cpus === 0 ? HIGHEST_RATIO : mem / cpus;
+}
+
+/** The numbers of the families with these ascending ratios, the nearest first. In a tie, the lower ratio is nearer. */
+export function nearestFirst(ratios: readonly number[], ratio: number): number[] {
+  const order: number[] = [];
+  let above = 0;
+  while (above < ratios.length && ratios[above]! < ratio) above++;
+
+  for (let below = above - 1; order.length < ratios.length;) {
+    const isBelowNearer = above === ratios.length || (below >= 0 && ratio / ratios[below]! <= ratios[above]! / ratio);
+    order.push(isBelowNearer ? below-- : above++);
+  }
+  return order;
+}
+
+export class Families {
+  /** The ratio of each family, ascending: the geometric mean of its lowest and its highest. */
+  readonly ratios: number[] = [];
+  private readonly highestRatios: number[] = [];
+  /** The most that an agent has which is not rare and large. */
+  private readonly usual: Size;
+
+  /** `agents` has the number of agents of each size. Equal sizes may be listed several times. */
+  constructor(agents: ReadonlyMap<AgentSize, number>) {
+    const ratios = Float64Array.from(agents.keys(), ratioOf).sort();
+    for (let first = 0; first < ratios.length;) {
+      const last = lastOfFamily(ratios, first);
+      this.ratios.push(Math.sqrt(ratios[first]! * ratios[last]!));
+      this.highestRatios.push(ratios[last]!);
+      first = last + 1;
+    }
+
+    const withoutGpus = [...agents].filter(([size]) => !size.hasGpus);
+    this.usual = { cpus: LARGE * commonAmount(withoutGpus, 'cpus'), mem: LARGE * commonAmount(withoutGpus, 'mem') };
+  }
+
+  /** REQUIRES: the size is one of those given to the constructor. */
+  familyOf(agent: Size): number {
+    const ratio = ratioOf(agent);
+    return this.highestRatios.findIndex((highest) => ratio <= highest);
+  }
+
+  /** Such an agent is used last, since some tasks fit nowhere else. Agents with GPUs have their own rule. */
+  isRareAndLarge({ cpus, mem, hasGpus }: AgentSize): boolean {
+    return !hasGpus && (cpus > this.usual.cpus || mem > this.usual.mem);
+  }
+}
+
+/**
+ * The position of the last ratio in the family that starts at `first`. A family ends at the widest gap that its bounds
+ * allow, so machines of one model, which differ by a few MB, stay together.
+ */
+function lastOfFamily(ratios: Float64Array, first: number): number {
+  const lowest = ratios[first]!;
+  let last = first;
+  let widestGap = 0;
+
+  for (let at = first; at < ratios.length && ratios[at]! <= lowest * WIDEST_FAMILY; at++) {
+    const next = ratios[at + 1] ?? Infinity;
+    const gap = next / ratios[at]!;
+    if (next < lowest * NARROWEST_FAMILY || gap <= widestGap) continue;
+
+    last = at;
+    widestGap = gap;
+  }
+  return last;
+}
+
+/** The largest amount of a resource that remains when the rare agents with the most of it are left out. */
+function commonAmount(agents: readonly (readonly [Size, number])[], name: keyof Size): number {
+  const count = agents.reduce((sum, [, equal]) => sum + equal, 0);
+  let rare = Math.max(1, Math.ceil(count / RARE) - 1);
+
+  for (const [size, equal] of agents.toSorted(([a], [b]) => b[name] - a[name])) {
+    rare -= equal;
+    if (rare < 0) return size[name];
+  }
+  return Infinity;
+}
