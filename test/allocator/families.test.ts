@@ -24,7 +24,7 @@ const SIZE = fc
     fc.constantFrom(false, false, false, true),
   )
   .map(([cpus, gb, missing, hasGpus]) => size(cpus, Math.max(0, gb * GB - missing), hasGpus));
-const GROUPS = fc.array(fc.tuple(fc.constantFrom(1, 1, 2, 3, 9, 18, 40), SIZE), { maxLength: 25, size: 'max' });
+const GROUPS = fc.array(fc.tuple(fc.constantFrom(1, 1, 2, 3, 19, 38, 90), SIZE), { maxLength: 25, size: 'max' });
 const RUNS = { numRuns: 300 };
 
 test('agents with the same ratio are one family, whatever their size', () => {
@@ -65,11 +65,11 @@ test('a task tries the family with the nearest ratio first, by factor and not by
   assert.deepEqual(nearestFirst([], 1), []);
 });
 
-test('a large agent is rare if it is the only one, or one of less than a tenth', () => {
+test('a large agent is rare if it is the only one, or one of less than a twentieth', () => {
   const [usual, large] = [size(16, 64 * GB), size(16, 1024 * GB)];
   const isRare = (others, count) => familiesIn([others, usual], [count, large]).isRareAndLarge(large);
 
-  assert.deepEqual([isRare(1, 1), isRare(2, 2), isRare(91, 9), isRare(90, 10)], [true, false, true, false]);
+  assert.deepEqual([isRare(1, 1), isRare(2, 2), isRare(96, 4), isRare(95, 5)], [true, false, true, false]);
   assert.equal(isRare(0, 1), false);
   assert.equal(familiesIn([1, usual], [99, large]).isRareAndLarge(usual), false);
 });

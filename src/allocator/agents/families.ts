@@ -22,8 +22,11 @@ const NARROWEST_FAMILY = 1.1;
 
 /** An agent is large if it has more than so many times the cpus, or the memory, of all but the rare agents. */
 const LARGE = 1.5;
-/** Fewer than one in so many agents are rare, and so is a single one. */
-const RARE = 10;
+/**
+ * Fewer than one in so many agents are rare, and so is a single one. More are a family like any other: if 8 of 100 were
+ * used last, the tasks that they suit would strand a quarter of the cpus elsewhere.
+ */
+const RARE = 20;
 
 /** Bounds that give a ratio to sizes without cpus or without memory. */
 const LOWEST_RATIO = 2 ** -60;
