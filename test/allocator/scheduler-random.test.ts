@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { createRandom } from '../../src/base/random.js';
 import { Resources } from '../../src/resources/resources.js';
-import { FRAMEWORK, ReferenceScheduler } from '../oracle/scheduler.js';
+import { FRAMEWORK, outranks, ReferenceScheduler } from '../oracle/scheduler.js';
 import { seedCount } from '../seeds.js';
 import { ENGINES } from './engines.js';
 import { quantities, quota } from './fixtures.js';
@@ -18,6 +18,16 @@ const STEPS = 60;
 const ROLES = ['a', 'b'];
 const KINDS = ['cpus', 'mem', 'gpus'];
 const MARGIN_MS = 10_000;
+
+/** Clusters, with the cpus and the memory of each agent. */
+const ONE_FAMILY = [[8], [4, 4], [8, 4, 4], [2, 8, 4, 2], [8, 8, 8, 4, 4]].map((all) =>
+  all.map((cpus) => [cpus, 128 * cpus]),
+);
+const SEVERAL_FAMILIES = [
+  '8:1024 8:512 8:512 4:1024 4:1024',
+  '4:256 4:128 4:128 2:256 2:256 4:512 4:512 8:2048',
+  '8:512 8:256 8:256 2:512 2:512 2:1024 2:1024',
+].map((text) => text.split(' ').map((agent) => agent.split(':').map(Number)));
 
 const NO_LISTS = { endedOn: [], avoided: [], failedOn: [], excluded: [] };
 
@@ -45,9 +55,9 @@ class Play {
     }
 
     // The totals are powers of two, so that shares are exact and ties are ties on both sides.
-    const sizes = random.pick([[8], [4, 4], [8, 4, 4], [2, 8, 4, 2], [8, 8, 8, 4, 4]]);
-    for (const [at, cpus] of sizes.entries()) {
-      const agent = { id: `s${at}`, total: { cpus, mem: 128 * cpus, gpus: at === 0 ? 2 : 0 } };
+    const sizes = random.pick(random.chance(0.5) ? ONE_FAMILY : SEVERAL_FAMILIES);
+    for (const [at, [cpus, mem]] of sizes.entries()) {
+      const agent = { id: `s${at}`, total: { cpus, mem, gpus: at === 0 ? 2 : 0 } };
       this.reference.agents.push(agent);
       this.allocator.addAgent({ id: agent.id, total: Resources.fromScalars(withoutZeros(agent.total)) });
     }
@@ -206,6 +216,10 @@ class Play {
     }
 
     this.seen.starts += started.length;
+    this.seen.calmStarts += reference.isBusy ? 0 : started.length;
+    this.seen.startsByFamily += started.filter(
+      ({ job }) => reference.agentsFor(job)[0] !== reference.rankedAgents[0],
+    ).length;
     this.seen.frameworkOffers += all.length - started.length;
     this.seen.overtakings += reference.overtakings.filter(({ endMs }) => endMs === this.nowMs).length;
     this.seen.restarts += due.length;
@@ -240,7 +254,12 @@ class Play {
 
     for (const { job, fromMs, lacksQuota } of reference.claims) {
       const start = allocator.queue.plannedStart({ frameworkId: job.role, role: job.role }, `j${job.serial}`, true);
-      assert.deepEqual(start, fromMs === Infinity ? null : { startMs: fromMs + MARGIN_MS, isPromised: true }, place);
+      const startMs = fromMs + MARGIN_MS;
+
+      // Only a higher tier may break a promise. Once the time has passed, it is shown as an estimate.
+      const isOutranked = reference.tasks.some((task) => task.startMs >= fromMs && outranks(task.job, job));
+      const isPromised = !(isOutranked && startMs < this.nowMs);
+      assert.deepEqual(start, fromMs === Infinity ? null : { startMs, isPromised }, place);
       seen[lacksQuota ? 'quotaClaims' : fromMs < Infinity ? 'promises' : 'otherClaims']++;
     }
   }
@@ -249,6 +268,8 @@ class Play {
 test(`the scheduler and its reference agree after every step of ${RUNS} random plays`, (t) => {
   const seen = {
     starts: 0,
+    calmStarts: 0,
+    startsByFamily: 0,
     gangs: 0,
     whole: 0,
     promises: 0,

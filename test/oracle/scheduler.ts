@@ -3,9 +3,11 @@
  * nothing between steps but agents, jobs, tasks and claims.
  *
  * It covers roles, priorities, users, durations, gangs, services, whole agents, `maxPerAgent`, constraints to one agent,
- * quota limits, and a framework in a role of its own (docs/internals/scheduler.md). Steps must be an allocation interval
- * apart, and no task may be late.
+ * quota limits, families of agents, and a framework in a role of its own (docs/internals/scheduler.md). Steps must be an
+ * allocation interval apart, and no task may be late.
  */
+import { familiesOf, isBusy, isRareAndLarge, nearestFamilies } from './families.js';
+
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const LAST_MS = Number.MAX_VALUE;
@@ -33,6 +35,8 @@ export class ReferenceScheduler {
   hasCompetitor = false;
   /** The claims that have led to a start while the framework was behind. `endMs` is the time of that start. */
   overtakings = [];
+  /** Whether running and waiting work needed half of the cluster when jobs last got their turn. */
+  isBusy = false;
   nowMs = 0;
 
   constructor(doublingMs) {
@@ -52,9 +56,11 @@ export class ReferenceScheduler {
     this.claims = this.claims.filter(({ job }) => job.left > 0);
     const restarting = this.jobs.filter(({ places }) => places.length > 0);
 
+    this.measureLoad();
     const upset = this.chooseAgain(() => true);
     const yielding = this.settle(upset, restarting, (...start) => this.leavesTooLittle(...start));
     if (this.hasCompetitor) this.offerTheRest();
+    if (yielding.size > 0) this.measureLoad();
     if (yielding.size > 0) this.settle(this.repairClaims(), restarting, () => false);
 
     return this.tasks.filter(({ startMs }) => startMs === nowMs);
@@ -283,6 +289,31 @@ export class ReferenceScheduler {
     );
   }
 
+  /** Jobs that need more of a resource than any agent has do not count. */
+  measureLoad() {
+    const waiting = this.jobs.filter(({ need }) =>
+      KINDS.every((kind) => this.agents.some(({ total }) => total[kind] >= need[kind])),
+    );
+    const neededOf = (kind) =>
+      sum(this.tasks, ({ job, agent }) => needOn(job, agent, kind)) + sum(waiting, (job) => job.left * job.need[kind]);
+    const totalOf = (kind) => sum(this.agents, ({ total }) => total[kind]);
+    this.isBusy = isBusy(
+      { cpus: neededOf('cpus'), mem: neededOf('mem') },
+      { cpus: totalOf('cpus'), mem: totalOf('mem') },
+    );
+  }
+
+  /** The agents in the order in which a job tries them. */
+  agentsFor(job) {
+    if (!this.isBusy || job.isWhole) return this.rankedAgents;
+
+    const sizes = this.rankedAgents.map((agent) => ({ agent, ...agent.total, hasGpus: agent.total.gpus > 0 }));
+    const families = familiesOf(sizes);
+    const last = sizes.filter((size) => families.length === 1 || size.hasGpus || isRareAndLarge(size, sizes));
+    const nearest = nearestFamilies(families, job.need).flatMap(({ agents }) => agents);
+    return [...nearest.filter((size) => !last.includes(size)), ...last].map(({ agent }) => agent);
+  }
+
   /** An instance counts as a service once it runs, which is after the pass that starts it. */
   get services() {
     return this.tasks.filter(({ job, startMs }) => job.isService && startMs < this.nowMs);
@@ -347,7 +378,7 @@ export class ReferenceScheduler {
     if (this.lacksQuota(job)) return null;
 
     const room = this.quotaRoom(job);
-    const open = this.rankedAgents.filter((one) => !except.includes(one) && needOn(job, one, 'cpus') <= room);
+    const open = this.agentsFor(job).filter((one) => !except.includes(one) && needOn(job, one, 'cpus') <= room);
     if (job.isService) {
       const instances = (agent) => this.tasks.filter((task) => task.job === job && task.agent === agent).length;
       const own = job.places.find((agent) => open.includes(agent) && this.placeOn(job, [agent]) !== null);
@@ -541,7 +572,9 @@ export class ReferenceScheduler {
     const agents = this.allowedFor(claim);
 
     // One slot for each task that an agent could run, with the time from which it fits.
-    const slots = agents.flatMap((agent, rank) => {
+    const order = this.agentsFor(job);
+    const slots = agents.flatMap((agent) => {
+      const rank = order.indexOf(agent);
       const moments = momentsOf(this.tasks.filter((task) => task.agent === agent));
       const most = Math.min(job.together, this.roomOn(job, agent));
       const tasksBy = (ms) => this.tasksBy(job, agent, ms);
@@ -653,6 +686,6 @@ function areEqual(a, b) {
   );
 }
 
-function outranks(a, b) {
+export function outranks(a, b) {
   return a.role === b.role && tierOf(a) > tierOf(b);
 }

@@ -6,6 +6,7 @@
  * one amount for each pool and kind, at the index `pool * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
+import type { Size } from '../agents/families.js';
 import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
 
 /** The values of `--plan-order`. */
@@ -39,6 +40,8 @@ export interface Row {
   readonly agent: AgentRecord;
   /** The agent's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
+  /** An index into `SchedulerCache.familyRatios`, or `LAST_FAMILY` (cluster/families.ts). */
+  family: number;
   /**
    * A snapshot of the agent's properties, such as its total resources. If the live properties differ from it, the
    * scheduler checks again which requests can run on the agent.
@@ -153,9 +156,13 @@ export interface TaskClass extends Shape {
   readonly key: string;
   /** A key for the resources that one task needs. Classes with the same key share one list of candidate agents. */
   readonly sizeKey: string;
+  /** The cpus and the memory of one task. */
+  readonly size: Size;
   readonly claimGroup: ClaimGroup;
   /** The requests in scheduling order. Never empty. */
   readonly entries: Entry[];
+  /** The number of tasks that have yet to start, summed over `entries`. */
+  left: number;
   /** The ids of the agents on which the tasks must not run. */
   excluded: ReadonlySet<string>;
   /** The ids of the agents that the tasks use only as a last resort. */
@@ -224,7 +231,7 @@ export interface Entry {
   shape: Shape;
   /** The framework's capabilities when the entry was last updated. */
   capabilities: ReadonlySet<string>;
-  /** The number of tasks that have yet to start. */
+  /** The number of tasks that have yet to start. Change it with `setLeft` (requests/task-classes.ts). */
   left: number;
   /** The task class in which this request waits; null if the request has no task left to start. */
   taskClass: TaskClass | null;
@@ -310,6 +317,15 @@ export interface SchedulerCache {
   /** The unreserved resources of the whole cluster, by kind. */
   readonly total: number[];
   readonly free: number[];
+  /** The reserved resources of the whole cluster, by kind. */
+  readonly reservedTotal: number[];
+  readonly reservedFree: number[];
+  /** The most that one agent has, by kind. */
+  readonly largest: number[];
+  /** The ratio of memory to cpus of each family of agents, ascending. */
+  familyRatios: readonly number[];
+  /** Whether tasks prefer the nearest family: there are several, and the cluster is busy. */
+  usesFamilies: boolean;
   /** The quotas by the name of their top-level role. */
   readonly quotas: Map<string, QuotaUse>;
   readonly entries: Map<number, Entry>;

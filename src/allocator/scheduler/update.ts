@@ -4,6 +4,7 @@ import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { updateKept } from './claims/claims.js';
 import { restoreClaims, saveClaims } from './claims/saved-claims.js';
+import { assignFamilies, updateUsesFamilies } from './cluster/families.js';
 import { capacityOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
 import { rankRows } from './cluster/ranks.js';
@@ -39,6 +40,7 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
 
   for (const row of scheduler.cache?.staleKept ?? []) updateKept(scheduler.cache!, row);
   scheduler.cache?.staleKept.clear();
+  if (scheduler.cache !== null) updateUsesFamilies(scheduler.cache);
 
   scheduler.savedClaims = [];
   scheduler.changedAgents.clear();
@@ -104,6 +106,11 @@ function newCache(state: AllocatorState): SchedulerCache {
     reservedRows: 0,
     total: names.map(() => 0),
     free: names.map(() => 0),
+    reservedTotal: names.map(() => 0),
+    reservedFree: names.map(() => 0),
+    largest: names.map(() => 0),
+    familyRatios: [],
+    usesFamilies: false,
     quotas: new Map(),
     entries: new Map(),
     stated: new Map(),
@@ -123,6 +130,7 @@ function newCache(state: AllocatorState): SchedulerCache {
   readQuotas(state, cache);
   for (const agent of agents.values()) readRow(state, cache, addRow(cache, agent));
   rankRows(cache);
+  assignFamilies(cache);
   for (const index of scheduler.withheld.keys()) cache.staleWithheld.add(cache.rowOf.get(index)!);
 
   for (const client of scheduler.clients) updateStated(state, cache, client);
@@ -137,7 +145,10 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
     for (const index of cache.rowOf.keys()) scheduler.changedAgents.add(index);
 
   const { reshaped, changedIds } = updateRows(state, cache);
-  if (changedIds.size > 0) rankRows(cache);
+  if (changedIds.size > 0) {
+    rankRows(cache);
+    assignFamilies(cache);
+  }
   for (const client of clients) updateStated(state, cache, client);
 
   // Some requests keep the resources of their ended tasks for reuse (`keepers`). Refresh such a request, even if it has

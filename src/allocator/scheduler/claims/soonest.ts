@@ -1,6 +1,7 @@
 /** For tasks that do not fit now, finds the agents on which they can start soonest. Used for claims and estimates. */
 import { groupBy } from '../../../base/group-by.js';
 import { insertionPoint } from '../../../base/insertion-point.js';
+import { agentOrder } from '../cluster/families.js';
 import { afterMaintenance, groupOf, capacityOn } from '../cluster/filters.js';
 import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { tasksWith } from '../cluster/needs.js';
@@ -43,9 +44,15 @@ export interface Search {
   readonly isPreferred: (row: Row) => boolean;
 }
 
-function isSooner(a: TimeSlot, b: TimeSlot): boolean {
-  if (a.startMs !== b.startMs) return a.startMs < b.startMs;
-  return (a.missing - b.missing || Number(b.isPreferred) - Number(a.isPreferred) || a.row.rank - b.row.rank) < 0;
+type IsSooner = (a: TimeSlot, b: TimeSlot) => boolean;
+
+/** Among equally good slots, the agent counts that a scan would try first. */
+function slotOrder(cache: SchedulerCache, taskClass: TaskClass): IsSooner {
+  const compareAgents = agentOrder(cache, taskClass);
+  return (a, b) => {
+    if (a.startMs !== b.startMs) return a.startMs < b.startMs;
+    return (a.missing - b.missing || Number(b.isPreferred) - Number(a.isPreferred) || compareAgents(a.row, b.row)) < 0;
+  };
 }
 
 /** Collects the earliest time slots that together hold `count` tasks. */
@@ -53,7 +60,10 @@ class Selection {
   readonly slots: TimeSlot[] = [];
   tasks = 0;
 
-  constructor(private readonly count: number) {}
+  constructor(
+    private readonly count: number,
+    private readonly isSooner: IsSooner,
+  ) {}
 
   /** The latest start time that could still improve the selection. */
   get boundMs(): number {
@@ -61,7 +71,7 @@ class Selection {
   }
 
   readonly add = (slot: TimeSlot): void => {
-    const { slots } = this;
+    const { slots, isSooner } = this;
     if (this.tasks >= this.count && !isSooner(slot, slots.at(-1)!)) return;
 
     const position = insertionPoint(slots, (other) => !isSooner(slot, other));
@@ -194,6 +204,7 @@ function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSl
  */
 function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { taskClass, rows } = search;
+  const isSooner = slotOrder(cache, taskClass);
   const slots: TimeSlot[] = [];
   for (const row of rows) visitSlots(cache, search, row, Infinity, (slot) => slots.push(slot));
   slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
@@ -215,6 +226,7 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
   if (taskClass.kinds === null) return [];
   if (countsAgents(taskClass)) return soonestOnCountedAgents(cache, search);
 
+  const isSooner = slotOrder(cache, taskClass);
   const groups = new Map<string, Selection>();
   for (const row of search.rows) {
     // A gang may have to stay within one group of agents with the same attribute value, such as one rack. So select
@@ -222,7 +234,7 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
     // slots.
     const group = groupOf(taskClass, row);
     let selection = groups.get(group);
-    if (selection === undefined) groups.set(group, (selection = new Selection(count)));
+    if (selection === undefined) groups.set(group, (selection = new Selection(count, isSooner)));
 
     visitSlots(cache, search, row, selection.boundMs, selection.add);
   }

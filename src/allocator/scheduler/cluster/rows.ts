@@ -17,6 +17,7 @@ export function addRow(cache: SchedulerCache, agent: AgentRecord): Row {
   const row: Row = {
     agent,
     rank: NaN,
+    family: NaN,
     profile: agent,
     hostname: '',
     sortKey: '',
@@ -102,9 +103,15 @@ function modelsOf(gpus: Row['gpus']): string | undefined {
 }
 
 function addToSums(cache: SchedulerCache, row: Row, sign: 1 | -1): void {
+  const kinds = cache.names.length;
   if (row.pools.length > 1) cache.reservedRows += sign;
 
-  for (let kind = 0; kind < cache.names.length; kind++) {
+  for (let at = kinds; at < row.total.length; at++) {
+    cache.reservedTotal[at % kinds]! += sign * row.total[at]!;
+    cache.reservedFree[at % kinds]! += sign * row.free[at]!;
+  }
+
+  for (let kind = 0; kind < kinds; kind++) {
     cache.total[kind]! += sign * row.total[kind]!;
     cache.free[kind]! += sign * row.free[kind]!;
     for (const { quota, amounts } of row.uses) quota.used[kind]! += sign * amounts[kind]!;

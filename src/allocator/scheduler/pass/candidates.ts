@@ -1,15 +1,30 @@
 /** The candidate agents of one scan. No resources become free during a scan, so the lists stay valid until its end. */
+import { cached } from '../../../base/cached.js';
+import { groupBy } from '../../../base/group-by.js';
 import { sumOfPools } from '../cluster/pools.js';
 import type { TaskClass, Row } from '../model.js';
 
+/** A list of agents that may be incomplete: `extend` appends the next one to `known`, and is false if none is left. */
+interface Source {
+  readonly known: readonly Row[];
+  extend(): boolean;
+}
+
+const NO_MORE = (): boolean => false;
+
+/** The list of all agents is divided only once, since it is replaced whenever an agent changes. */
+const byFamily = cached((rows: readonly Row[]) => groupBy(rows, ({ family }) => family));
+
 /**
- * The agents of `source` that pass the filter `isSelected`, in the order in which they are tried. The filter runs
+ * The agents of `sources` that pass the filter `isSelected`, in the order in which they are tried. The filter runs
  * lazily, because the first agent usually fits if the cluster has free capacity. On a full cluster, `mayFit` rejects
  * most requests without a search, because they need more than any one agent has free.
  */
 export class Candidates {
   /** The agents that have passed the filter so far. */
   readonly known: Row[] = [];
+  /** The index of the source that is being read, and how many of its agents have been examined. */
+  private source = 0;
   private examined = 0;
   /**
    * For each resource, an upper bound of the free amount on any one candidate agent. Null until `tighten` is called.
@@ -17,17 +32,18 @@ export class Candidates {
   private most: number[] | null = null;
   private starts = -1;
   private bySize: Map<string, Candidates> | null = null;
+  private byOrder: Map<string, Candidates> | null = null;
+  private families: Map<number, Candidates> | null = null;
 
-  constructor(
+  private constructor(
     private readonly kinds: number,
-    private readonly source: readonly Row[],
+    private readonly sources: readonly Source[],
     private readonly isSelected: (row: Row) => boolean,
-    /**
-     * The broader candidate list that this list narrows down; null if `source` is already complete. With a parent,
-     * `source` is `parent.known`, and `extend` asks the parent for another agent whenever `source` runs out.
-     */
-    private readonly parent: Candidates | null = null,
   ) {}
+
+  static among(kinds: number, rows: readonly Row[], isSelected: (row: Row) => boolean): Candidates {
+    return new Candidates(kinds, [{ known: rows, extend: NO_MORE }], isSelected);
+  }
 
   get rows(): readonly Row[] {
     while (this.extend());
@@ -36,14 +52,43 @@ export class Candidates {
 
   /** Appends the next agent that passes the filter to `known`; false if none is left. */
   extend(): boolean {
-    while (this.examined < this.source.length || this.parent?.extend() === true) {
-      const row = this.source[this.examined++]!;
-      if (!this.isSelected(row)) continue;
+    for (; this.source < this.sources.length; this.source++, this.examined = 0) {
+      const source = this.sources[this.source]!;
+      while (this.examined < source.known.length || source.extend()) {
+        const row = source.known[this.examined++]!;
+        if (!this.isSelected(row)) continue;
 
-      this.known.push(row);
-      return true;
+        this.known.push(row);
+        return true;
+      }
     }
     return false;
+  }
+
+  /**
+   * The same agents, family by family in this order; unchanged if it is null. Equal orders share the result, and all
+   * orders share the work of the filter. REQUIRES: the list was made by `among`.
+   */
+  inFamilyOrder(order: readonly number[] | null): Candidates {
+    if (order === null) return this;
+
+    this.byOrder ??= new Map();
+    const key = order.join();
+    const known = this.byOrder.get(key);
+    if (known !== undefined) return known;
+
+    const families = (this.families ??= this.divide());
+    const sources = order.filter((family) => families.has(family)).map((family) => families.get(family)!);
+    const ordered = new Candidates(this.kinds, sources, () => true);
+    this.byOrder.set(key, ordered);
+    return ordered;
+  }
+
+  private divide(): Map<number, Candidates> {
+    const families = new Map<number, Candidates>();
+    for (const [family, rows] of byFamily(this.sources[0]!.known))
+      families.set(family, Candidates.among(this.kinds, rows, this.isSelected));
+    return families;
   }
 
   /** The agents with enough free resources for one task. Classes with equal task sizes share the result. */
@@ -54,7 +99,7 @@ export class Candidates {
 
     const hasEnoughFree = ({ free }: Row): boolean =>
       least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
-    const selected = new Candidates(this.kinds, this.known, hasEnoughFree, this);
+    const selected = new Candidates(this.kinds, [this], hasEnoughFree);
     this.bySize.set(sizeKey, selected);
     return selected;
   }

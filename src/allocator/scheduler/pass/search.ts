@@ -2,6 +2,7 @@
  * Finds the agents on which a request can start now. If a request did not fit earlier, the search covers only the
  * agents that have changed since.
  */
+import { familyOrder } from '../cluster/families.js';
 import { groupOf, candidateGroups, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
@@ -38,7 +39,7 @@ export class AgentSearch {
   ) {
     const isFew = opened.size < FEW_ROWS * cache.rows.length;
     const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : cache.rows;
-    this.opened = new Candidates(cache.names.length, rows, (row) => opened.has(row));
+    this.opened = Candidates.among(cache.names.length, rows, (row) => opened.has(row));
   }
 
   /**
@@ -75,7 +76,7 @@ export class AgentSearch {
     const kind = kinds![scarcest]!;
     if (!this.withFree.has(kind)) {
       const hasSome = (row: Row): boolean => sumOfPools(row.free, kind, names.length) > 0;
-      this.withFree.set(kind, new Candidates(names.length, rows, hasSome));
+      this.withFree.set(kind, Candidates.among(names.length, rows, hasSome));
     }
     return this.withFree.get(kind)!;
   }
@@ -113,9 +114,9 @@ export class AgentSearch {
     const isNew = taskClass.search?.scan !== cache.scan;
     if (isNew) {
       const needsOneRow = taskClass.gangSize === 1 && !taskClass.isService && cache.reservedRows === 0;
-      const own = needsOneRow ? candidates.withEnoughFor(taskClass) : candidates;
-      const rows = needsOneRow ? own.known : this.inOrder(taskClass, own);
-      taskClass.search = { scan: cache.scan, rows, at: 0, extend: () => own.extend() };
+      const own = needsOneRow ? candidates.inFamilyOrder(familyOrder(cache, taskClass)).withEnoughFor(taskClass) : null;
+      const rows = own?.known ?? this.inOrder(taskClass, candidates);
+      taskClass.search = { scan: cache.scan, rows, at: 0, extend: () => own?.extend() ?? false };
     }
 
     const search = taskClass.search!;
@@ -130,8 +131,12 @@ export class AgentSearch {
     return null;
   }
 
-  /** Moves agents with reservations for the class's role to the front, since other roles cannot use those resources. */
-  private inOrder(taskClass: TaskClass, { rows }: Candidates): readonly Row[] {
+  /**
+   * All candidates, in the order in which the tasks try them. Agents with reservations for the class's role come first,
+   * since other roles cannot use those resources.
+   */
+  private inOrder(taskClass: TaskClass, candidates: Candidates): readonly Row[] {
+    const { rows } = candidates.inFamilyOrder(familyOrder(this.cache, taskClass));
     if (this.cache.reservedRows === 0) return rows;
 
     const isReserved = (row: Row): boolean => poolsFor(this.cache, taskClass, row).length > 1;

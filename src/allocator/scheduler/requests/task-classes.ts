@@ -4,6 +4,7 @@
  * with the same shape.
  */
 import { insertionPoint } from '../../../base/insertion-point.js';
+import { sizeOfTask } from '../cluster/families.js';
 import type { SchedulerCache, Entry, TaskClass, ClaimGroup, Shape, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
 
@@ -84,7 +85,7 @@ function claimGroupFor(cache: SchedulerCache, entry: Entry, keys: ClassKeys): Cl
  * Creates an empty task class. The shape's fields are copied one by one, because the scheduler's inner loop reads them,
  * and V8 reads objects made by a spread more slowly.
  */
-function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass {
+function newClass(cache: SchedulerCache, key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass {
   return {
     client: shape.client,
     sample: shape.sample,
@@ -103,8 +104,10 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
     quotaRole: shape.quotaRole,
     key,
     sizeKey: JSON.stringify([shape.kinds, shape.least]),
+    size: sizeOfTask(cache, shape),
     claimGroup,
     entries: [],
+    left: 0,
     excluded: NO_AGENTS,
     avoided: NO_AGENTS,
     silent: NO_AGENTS,
@@ -120,15 +123,23 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
 /** Adds an entry to its task class, which is created if needed. REQUIRES: the entry is in no class. */
 export function joinClass(cache: SchedulerCache, entry: Entry, keys: ClassKeys): TaskClass {
   const taskClass =
-    cache.classes.get(keys.taskClass) ?? newClass(keys.taskClass, claimGroupFor(cache, entry, keys), entry.shape);
+    cache.classes.get(keys.taskClass) ??
+    newClass(cache, keys.taskClass, claimGroupFor(cache, entry, keys), entry.shape);
   if (taskClass.entries.length === 0) {
     cache.classes.set(taskClass.key, taskClass);
     taskClass.claimGroup.classes++;
   }
 
   entry.taskClass = taskClass;
+  taskClass.left += entry.left;
   changeEntries(taskClass, (entries) => insert(taskClass, entries, entry));
   return taskClass;
+}
+
+/** Sets the number of a request's tasks that have yet to start. */
+export function setLeft(entry: Entry, left: number): void {
+  if (entry.taskClass !== null) entry.taskClass.left += left - entry.left;
+  entry.left = left;
 }
 
 /** Re-sorts a request that has gained or lost a claim. Returns the index of its class in the user's queue. */
@@ -147,6 +158,7 @@ export function reorder(entry: Entry): number {
 export function leaveClass(cache: SchedulerCache, entry: Entry): number {
   const taskClass = entry.taskClass!;
   entry.taskClass = null;
+  taskClass.left -= entry.left;
   const position = changeEntries(taskClass, (entries) => remove(entries, entry));
   if (taskClass.entries.length > 0) return position;
 
