@@ -141,3 +141,15 @@ test('quota guarantees apply with coarse sharing, too', () => {
   const { ended, open } = play(workload, 'coarse');
   assert.deepEqual([ended, open], [8, 0]);
 });
+
+test('on unlike agents, planned tasks no longer wait once those from the calm start have ended', () => {
+  const waitsMs: number[] = [];
+  const onTasks = ({ atMs }: TaskBatch, _count: number, startMs: number | null): void => {
+    if (atMs >= 200_000) waitsMs.push(startMs! - atMs);
+  };
+  const result = simulateWorkload(PRESETS['unlike-agents']!(), { engine, seed: 1, policy: 'durations', onTasks });
+
+  assert.equal(result.ended, result.submitted);
+  assert.ok(waitsMs.length > 7000, `${waitsMs.length} tasks`);
+  assert.ok(waitsMs.reduce((sum, waitMs) => sum + waitMs, 0) / waitsMs.length < 1500);
+});

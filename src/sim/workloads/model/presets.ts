@@ -1,4 +1,6 @@
 /** Predefined workloads by name. */
+import { createRandom } from '../../../base/random.js';
+import { ARRIVALS } from './arrivals.js';
 import { KUEUE_WORKLOADS } from './kueue.js';
 import { MESOS_KINDS } from './mesos-kinds.js';
 import { DEFAULT_BEHAVIOR, type FrameworkPlan, type TaskBatch, type Workload } from './workload.js';
@@ -60,9 +62,41 @@ function twoResources(): Workload {
   };
 }
 
+/** Each role has tasks with the ratio of memory to cpus of one family of agents, which has room for 800 of them. */
+function unlikeAgents(): Workload {
+  const roles = ['cpu-heavy', 'memory-heavy'];
+  return {
+    name: 'unlike-agents',
+    about: 'agents and tasks of two shapes, at 90 % load (Wang et al., 2013)',
+    agents: [
+      { count: 50, resources: 'cpus:64;mem:131072' },
+      { count: 50, resources: 'cpus:16;mem:262144' },
+    ],
+    frameworks: roles.map((role) => ({ name: role, role, behavior: DEFAULT_BEHAVIOR })),
+    batches: unlikeTasks,
+  };
+}
+
+/** For 500 s, each role gets 12 tasks a second, which run for 60 s on average: 720 of its 800 run at a time. */
+function* unlikeTasks(): Generator<TaskBatch> {
+  const random = createRandom(1);
+  const needs = [
+    { cpus: 4, mem: 8192 },
+    { cpus: 1, mem: 16_384 },
+  ];
+  const meanGapMs = 1000 / (12 * needs.length);
+
+  for (let job = 0, atMs = 0; atMs < 500_000; job++) {
+    const framework = random.whole(0, needs.length - 1);
+    yield { atMs, framework, job, count: 1, need: needs[framework]!, lengthMs: random.whole(10_000, 110_000) };
+    atMs += Math.round(meanGapMs * ARRIVALS.poisson(random));
+  }
+}
+
 export const PRESETS: Readonly<Record<string, () => Workload>> = {
   'hdrf-starvation': hdrfStarvation,
   ...KUEUE_WORKLOADS,
   'mesos-mix': mesosMix,
   'two-resources': twoResources,
+  'unlike-agents': unlikeAgents,
 };
