@@ -2,7 +2,7 @@
 import type { Exchange } from '../../base/exchange.js';
 import { createDrain, IDLE_TIMEOUT_MS } from './drain.js';
 
-/** After an error of `pieces` the response is cut off, so that the client does not take it as complete. */
+/** An error of `pieces` cuts the response off, so that the client does not take it as complete, and is thrown. */
 export async function respondBytes(
   exchange: Exchange,
   contentType: string,
@@ -22,7 +22,8 @@ export async function respondBytes(
       if (piece.length > 0 && !stream.write(piece) && stream.bufferedBytes > 0 && !isGone) await drain.wait();
     }
     stream.end();
-  } catch {
+  } catch (error) {
     stream.destroy();
+    throw error;
   }
 }

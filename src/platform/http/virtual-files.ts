@@ -191,9 +191,8 @@ export function createFiles(roots: Roots): VirtualFiles {
 }
 
 async function namesIn(directory: string): Promise<string[]> {
-  return (
-    await readdir(pathOf(directory), 'buffer').catch((error: Error) => (isFault(error) ? unavailable(error) : []))
-  ).map(nameOf);
+  const none = (error: Error): Buffer[] => (isFault(error) ? unavailable(error) : []);
+  return (await readdir(pathOf(directory), 'buffer').catch(none)).map(nameOf);
 }
 
 /** The path of a file below a directory. A name that is not UTF-8 is also found as a terminal shows it. */
@@ -235,14 +234,16 @@ function notFound(): never {
 /** Describes a file; a symlink as its target, as in Mesos, if that is accessible. */
 async function infoOf({ real, found, view, places }: Entered, parent: string, name: string): Promise<FileInfo | null> {
   const statOf = (file: string): Promise<Stats | null> => lstat(pathOf(file)).catch(() => null);
+  const virtual = join(parent, quoteName(name));
   const path = join(found, name);
   const stored = await view.locate(path);
-  const own = await statOf(stored === path ? join(real, name) : stored);
-  if (own === null) return null;
+
+  // A file on a failing disk stays in the list. Otherwise a download of its folder would look complete.
+  const own = await lstat(pathOf(stored === path ? join(real, name) : stored)).catch((error: Error) => error);
+  if (own instanceof Error) return isFault(own) ? { path: virtual, mode: constants.S_IFREG } : null;
 
   const target = own.isSymbolicLink() ? await view.resolve(path).catch(() => null) : null;
   const stat = (target !== null && isWithin(target, places) ? await statOf(await view.locate(target)) : null) ?? own;
-  const virtual = join(parent, quoteName(name));
   const { nlink, size, mtimeMs, mode, uid, gid } = stat;
   return { path: virtual, nlink, size, mtimeMs: Math.floor(mtimeMs), mode, uid: String(uid), gid: String(gid) };
 }
