@@ -83,6 +83,41 @@ test('code that searches node_modules finds packages, and fetches only what it o
   assert.deepEqual(filesWith('NEVER-OPENED'), []);
 });
 
+test('a fetched plugin gets the instance of its host that the program has', async () => {
+  const MODULE = { type: 'module' };
+  const hosts = { common: ['module.exports = [];', {}], modern: ['export default [];', MODULE] } as const;
+
+  for (const [format, [code, manifest]] of Object.entries(hosts)) {
+    for (const home of ['node_modules', 'workspace']) {
+      const [host, plugin] = [`${format}-${home}-host`, `${format}-${home}-plugin`];
+      const joins = `import list from '${host}'; list.push('plugin');`;
+      install(host, code, manifest, `${home}/${host}`);
+      install(plugin, joins, { ...MODULE, peerDependencies: { [host]: '*' } }, `${home}/${plugin}`);
+      for (const name of home === 'workspace' ? [host, plugin] : []) {
+        symlinkSync(`../workspace/${name}`, join(project.directory, 'node_modules', name));
+      }
+
+      const work = `import list from '${host}'; export default async (name) => (await import(name), list);`;
+      await assertResult(['plugin'], `${host}.mjs`, work, plugin);
+    }
+  }
+});
+
+test('a fetch that fails on the client says why', async () => {
+  // Two versions of two packages need each other in a cycle, which no tree of folders can hold.
+  const cycle = ['hen-1', 'egg-1', 'hen-2', 'egg-2'];
+  for (const [i, version] of cycle.entries()) {
+    const next = cycle[(i + 1) % cycle.length]!;
+    install(version.slice(0, 3), '', { dependencies: { [next.slice(0, 3)]: '*' } }, `versions/${version}`);
+    mkdirSync(join(project.directory, 'versions', version, 'node_modules'));
+    symlinkSync(`../../${next}`, join(project.directory, 'versions', version, 'node_modules', next.slice(0, 3)));
+  }
+  symlinkSync('../versions/hen-1', join(project.directory, 'node_modules/hen'));
+
+  const { there } = await compare('cycle.cjs', 'module.exports = (name) => require(name);', 'hen');
+  assert.match(there, /^cannot fetch the package hen: .*in a cycle/);
+});
+
 test('a linked package is fetched without its secrets and ignored files', { skip }, async () => {
   install('linked', "module.exports = require('fs').readFileSync(__dirname + '/data.txt', 'utf8');", {}, 'linked');
   const secrets = ['.env', '.env.local', '.npmrc', 'private.txt', 'tls/server.key'];

@@ -20,7 +20,7 @@ import {
 import { homesOf, packagesIn } from './installed-packages.js';
 import { ModuleParents } from './module-parents.js';
 import { NamedFiles, staysAtHome } from './named-files.js';
-import { dependenciesOf, type Package, packageOf } from './package-folders.js';
+import { dependenciesOf, folderOf, type Package, packageOf, peerNamesOf } from './package-folders.js';
 import { NESTED, PackageLayout, type Shipment, TOP } from './package-layout.js';
 import { RunTimeNames, withDependencies } from './run-time-names.js';
 
@@ -102,6 +102,8 @@ export class BundlePackages {
   private visible = new Set<string>();
   /** Those of them that named scripts may need. */
   private readonly deferred = new Set<string>();
+  /** By folder of such a package, the names of its peers. Each build would read all manifests again. */
+  private readonly peers = new Map<string, readonly string[]>();
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
   /** By folder of a package, what its code imports, whether its manifest says so or not. */
@@ -161,7 +163,7 @@ export class BundlePackages {
   sendNamedAtRunTime(): void {
     const { runTimeNames, ofScripts } = this;
     this.findOffered();
-    for (const one of runTimeNames.packages()) this.sendNamed(one);
+    for (const one of [...runTimeNames.packages(), ...this.bundledPeers()]) this.sendNamed(one);
 
     const named = [...this.namedFiles.packages, ...(ofScripts === runTimeNames ? [] : ofScripts.packages())];
     this.deferred.clear();
@@ -173,6 +175,24 @@ export class BundlePackages {
     // A script that the thread of a call loads must share the packages of the bundle.
     for (const one of withDependencies(named)) {
       if (runTimeNames.reached.has(one.folder) || this.linked.has(one.folder)) this.sendNamed(one);
+    }
+  }
+
+  /** The bundled packages that one on demand has as peers. Such a plugin would load a second instance of them. */
+  private *bundledPeers(): Generator<Package> {
+    const { reached } = this.runTimeNames;
+    const bundled = [...reached].filter((folder) => !this.travelling.has(folder));
+    const names = new Set(bundled.map((folder) => packageOf(folder + sep)!.name));
+    if (names.size === 0) return;
+
+    for (const plugin of this.offered.values()) {
+      if (reached.has(plugin)) continue;
+      if (!this.peers.has(plugin)) this.peers.set(plugin, peerNamesOf(plugin));
+
+      for (const name of this.peers.get(plugin)!) {
+        const folder = names.has(name) ? folderOf(name, plugin) : '';
+        if (reached.has(folder)) yield { name, folder };
+      }
     }
   }
 
@@ -255,6 +275,9 @@ export class BundlePackages {
       imports: imports.map(([alias]) => alias),
       installed,
       ownFiles: ownPaths,
+      linked: [...this.offered].flatMap(([name, folder]) =>
+        isLinked(folder) && !this.travelling.has(folder) ? [[portableOf(folder), name] as const] : [],
+      ),
       key: files.length === 0 && onDemand === undefined ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
       placedModules: [...this.adoptedPlaces, ...[...this.placedModules].sort().map(portableOf)],

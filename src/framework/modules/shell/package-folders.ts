@@ -92,6 +92,16 @@ export function dependenciesOf(folder: string, withDevelopment = false): Map<str
   return new Map(names.map((name) => [name, folderOf(name, folder)] as const).filter(([, found]) => found !== ''));
 }
 
+/** The names of the packages of which a package must get the program's instance. */
+export function peerNamesOf(folder: string): string[] {
+  // This runs for every installed package, and few have peers.
+  const hasSome = orElse(
+    () => readFileSync(join(folder, 'package.json'), 'latin1').includes('"peerDependencies"'),
+    false,
+  );
+  return hasSome ? Object.keys(manifestOf(folder).peerDependencies ?? {}) : [];
+}
+
 /** Whether `require` loads a file as CommonJS. Some packages have ES modules for bundlers in files that end in .js. */
 export function isCommonJs(path: string): boolean {
   if (!path.endsWith('.js')) return !path.endsWith('.mjs');

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { defined } from '../../../base/defined.js';
+import { errorMessage } from '../../../base/errors.js';
 import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 import { pinOptions } from '../../../platform/tls/pinned.js';
 import type { FileServer, SharedFiles } from '../../task/shell/file-server.js';
@@ -10,7 +11,7 @@ import { END_OF_ARCHIVE, tarEntry } from '../../task/shell/tar-stream.js';
 import { generatedEntry } from '../../task/shell/tree-entry.js';
 import type { ClientAddress } from '../worker/client-address.js';
 import { frameReader } from '../worker/frames.js';
-import { INSTALLED_ENTRY, platformName, type Wanted } from '../worker/sent-code.js';
+import { FAILURE_ENTRY, INSTALLED_ENTRY, platformName, type Wanted } from '../worker/sent-code.js';
 import type { OnDemand, Placed } from './bundle-packages.js';
 import { hookEntries } from './bundle.js';
 import { forExecutors } from './package-files.js';
@@ -20,12 +21,16 @@ export interface SharedPackages extends Pick<SharedFiles, 'uris'> {
 }
 
 function* archiveOf(onDemand: OnDemand, request: Buffer): Generator<Uint8Array> {
-  const shipment = onDemand.shipmentOf(parseLimitedJson(request.toString(), MAX_VALUES.item) as Wanted);
-  if (shipment === null) return;
+  try {
+    const shipment = onDemand.shipmentOf(parseLimitedJson(request.toString(), MAX_VALUES.item) as Wanted);
+    if (shipment === null) return;
 
-  const { files, installed } = shipment;
-  for (const file of files) yield* tarEntry(file);
-  yield* tarEntry(generatedEntry(INSTALLED_ENTRY, JSON.stringify({ installed, platform: platformName() })));
+    const { files, installed } = shipment;
+    for (const file of files) yield* tarEntry(file);
+    yield* tarEntry(generatedEntry(INSTALLED_ENTRY, JSON.stringify({ installed, platform: platformName() })));
+  } catch (error) {
+    yield* tarEntry(generatedEntry(FAILURE_ENTRY, errorMessage(error)));
+  }
   yield END_OF_ARCHIVE;
 }
 

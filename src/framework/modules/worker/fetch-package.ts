@@ -16,7 +16,7 @@ import { type ByteSource, tarEntries } from '../../../containers/archive/tar-ent
 import { type ClientAddress, connectTo } from './client-address.js';
 import { writeFrames } from './frames.js';
 import { installationsOf, useInstallations } from './load-code.js';
-import { INSTALLED_ENTRY, OWN_FOLDER, type SentPackages, type Wanted } from './sent-code.js';
+import { FAILURE_ENTRY, INSTALLED_ENTRY, OWN_FOLDER, type SentPackages, type Wanted } from './sent-code.js';
 
 const TOP_PLACE = /^node_modules\/(?:@[^/]+\/)?[^/]+/;
 /** A paused client responds when it goes on. */
@@ -58,6 +58,7 @@ export async function fetchInto(root: string, address: ClientAddress, wanted: Wa
   try {
     writeFrames(socket, [[0, 0, Buffer.from(JSON.stringify(wanted))]]);
     const names = await unpack(socket, folder);
+    if (names.at(-1) === FAILURE_ENTRY) throw new Error(readFileSync(join(folder, FAILURE_ENTRY), 'utf8'));
     if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read it');
 
     const sent = JSON.parse(readFileSync(join(folder, INSTALLED_ENTRY), 'utf8')) as SentPackages;

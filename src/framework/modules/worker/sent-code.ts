@@ -20,6 +20,8 @@ export interface SentPackages {
   readonly ownFiles: readonly string[];
   /** The `portablePath` of each bundled module of the user that reads its own path, or computes a request. */
   readonly placedModules: readonly string[];
+  /** The linked packages on demand, by their `portablePath`. The bundle may have modules of them, too. */
+  readonly linked: readonly (readonly [folder: string, name: string])[];
   /** Names the files that travel; '' if there are none. */
   readonly key: string;
   /** `platformName()` of the client. */
@@ -31,6 +33,7 @@ export const NO_PACKAGES: SentPackages = {
   installed: [],
   ownFiles: [],
   placedModules: [],
+  linked: [],
   key: '',
   platform: '',
 };
@@ -57,6 +60,8 @@ export const INDEX_FILE = 'index.json';
 export const PRELOAD_FILE = 'preload.cjs';
 /** The last entry of the archive with a package on demand: `installed` and `platform` of its packages, as JSON. */
 export const INSTALLED_ENTRY = 'installed.json';
+/** In its place if the client has failed: the message of the error. */
+export const FAILURE_ENTRY = 'failure.txt';
 
 /** What the hooks can give to code. Each path is a `portablePath`. */
 export interface SentIndex {

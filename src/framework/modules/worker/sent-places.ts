@@ -227,9 +227,12 @@ export function useSentPlaces(
   };
 
   Object.assign(globalThis, { metePlaceOf });
-  shareModules((url) => [
-    find(url) ?? portablePath(url),
-    ...(places.usesCopies ? [ownFolder + portablePath(url)] : []),
-  ]);
+  shareModules((url) => {
+    const path = portablePath(url);
+    const inPackages = packages.linked
+      .filter(([folder]) => isBelow(folder, path))
+      .map(([folder, name]) => join(dirname(ownFolder), 'node_modules', name, path.slice(folder.length)));
+    return { place: find(url) ?? path, copies: places.usesCopies ? [ownFolder + path] : [], inPackages };
+  }, packages.linked.length > 0);
   return places.forHooks;
 }

@@ -17,8 +17,15 @@ const unhooked: string[] = [];
 /** The exported names that a module assigns to. Other modules may export them again. */
 const variables = new Set<string>();
 
-/** The paths of a client's file on the agent: its place, and that of a sent copy. */
-type PlacesOf = (url: string) => readonly [place: string, ...copies: string[]];
+/** The paths of a client's file on the agent. */
+interface Places {
+  readonly place: string;
+  readonly copies: readonly string[];
+  /** For a file of a linked package: where it is once that package has been fetched. */
+  readonly inPackages: readonly string[];
+}
+
+type PlacesOf = (url: string) => Places;
 
 function dataUrl(code: string): string {
   return `data:text/javascript,${encodeURIComponent(code)}`;
@@ -65,8 +72,9 @@ function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
 function hookFacades(placesOf: PlacesOf): void {
   const facades: Record<string, string> = {};
   for (const url of unhooked.splice(0)) {
-    const places = placesOf(url);
-    for (const path of pathsOf(places)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, places[0]));
+    const { place, copies, inPackages } = placesOf(url);
+    for (const path of pathsOf([place, ...copies])) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, place));
+    for (const path of pathsOf(inPackages)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, path));
   }
 
   const loader = Module as unknown as Loader;
@@ -75,9 +83,10 @@ function hookFacades(placesOf: PlacesOf): void {
 }
 
 /** Defines the functions that the code of own-code.ts calls. */
-export function shareModules(placesOf: PlacesOf): void {
+export function shareModules(placesOf: PlacesOf, hasLinkedPackages: boolean): void {
   const meteShareModule = (url: string, bundled: { readonly exports: unknown }): void => {
-    for (const filename of pathsOf(placesOf(url))) {
+    const { place, copies, inPackages } = placesOf(url);
+    for (const filename of pathsOf([place, ...copies, ...inPackages])) {
       const shared = Object.assign(new Module(filename), { filename, loaded: true });
       Object.defineProperty(shared, 'exports', { get: () => bundled.exports });
       createRequire(filename).cache[filename] = shared;
@@ -90,9 +99,10 @@ export function shareModules(placesOf: PlacesOf): void {
     for (const name of assigned) if (Object.hasOwn(namespace, name)) variables.add(name);
   };
 
-  // A hook may cost a thread, so it waits for the first import of a file.
+  // A hook may cost a thread, so it waits for the first import that may lead to one of the user's files.
   const meteBeforeImport = (request: unknown): void => {
-    if (unhooked.length > 0 && /^(?:[./]|file:)/.test(String(request))) hookFacades(placesOf);
+    const mayLoadOwn = hasLinkedPackages || /^(?:[./]|file:)/.test(String(request));
+    if (unhooked.length > 0 && mayLoadOwn) hookFacades(placesOf);
   };
 
   Object.assign(globalThis, { meteShareModule, meteShareNamespace, meteBeforeImport, meteNamespaces: namespaces });
