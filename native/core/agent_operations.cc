@@ -1,4 +1,7 @@
 /** Operations on agents and their exclusions (see opcodes.h). Twin of src/allocator/engine/agent-operations.ts. */
+#include <utility>
+#include <vector>
+
 #include "core/operands.h"
 
 namespace mete {
@@ -61,11 +64,24 @@ void setMaxHashed(Operands& p) {
   p.cycle.maxHashed = p.idOrNone();
 }
 
-constexpr Operation AGENT_OPERATIONS[] = {
-    {Op::SET_AGENT, setAgent},       {Op::REMOVE_AGENT, removeAgent},
+void setFamilies(Operands& p) {
+  const int cpusKind = p.smallInteger(0, p.kinds);
+  const int memKind = p.smallInteger(0, p.kinds);
+  std::vector<EngineFamily> list;
+  for (int count = p.count(); count > 0; count--) list.push_back({p.count(), p.positive()});
+  p.tables.agents.families.set(std::move(list), cpusKind, memKind);
+}
 
-    {Op::SET_EXCLUDED, setExcluded}, {Op::NAME_AGENT, nameAgent},        {Op::NAME_AGENTS, nameAgents},
-    {Op::EXCLUDE_ALL, excludeAll},   {Op::SET_MAX_HASHED, setMaxHashed},
+void setAgentFamily(Operands& p) {
+  FamilyTable& families = p.tables.agents.families;
+  const int agent = p.agent();
+  families.assign(agent, p.smallInteger(0, families.count()));
+}
+
+constexpr Operation AGENT_OPERATIONS[] = {
+    {Op::SET_AGENT, setAgent},          {Op::REMOVE_AGENT, removeAgent}, {Op::SET_EXCLUDED, setExcluded},
+    {Op::NAME_AGENT, nameAgent},        {Op::NAME_AGENTS, nameAgents},   {Op::EXCLUDE_ALL, excludeAll},
+    {Op::SET_MAX_HASHED, setMaxHashed}, {Op::SET_FAMILIES, setFamilies}, {Op::SET_AGENT_FAMILY, setAgentFamily},
 };
 
 }  // namespace

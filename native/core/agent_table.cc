@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "core/demand.h"
 #include "core/inlining.h"
 
 namespace mete {
@@ -134,6 +135,9 @@ METE_NOINLINE void AgentTable::unpack(int agent) const {
       unpacked_.push_back({amountOf(lot) / pieces, identity, kind, role, flags});
     }
   }
+
+  if (!isInDryRun(agent)) return;
+  for (size_t l = 0; l < unpacked_.size(); l++) unpacked_[l].amount = dryRunLots_[agents[agent].dryRunAt + l];
 }
 
 void AgentTable::takeInDryRun(int agent, const std::vector<double>& plainAmounts,
@@ -147,9 +151,17 @@ void AgentTable::takeInDryRun(int agent, const std::vector<double>& plainAmounts
     if (amounts[k] > 0) isAnyLeft = true;
   }
 
-  for (size_t l = 0; l < lots(agent).size(); l++) {
+  const size_t count = lots(agent).size();
+  if (!isInDryRun(agent)) {
+    inDryRun_.push_back(agent);
+    agents[agent].dryRunAt = static_cast<int32_t>(dryRunLots_.size());
+    dryRunLots_.resize(dryRunLots_.size() + count);
+  }
+
+  for (size_t l = 0; l < count; l++) {
     EngineLot& lot = unpacked_[l];
     lot.amount -= lotAmounts[l];
+    dryRunLots_[agents[agent].dryRunAt + l] = lot.amount;
     free(lot.kind, agent) -= lotAmounts[l];
     if (isQuotaLot(lot)) headroom[lot.kind] -= lotAmounts[l];
     if (lot.amount > 0) isAnyLeft = true;
@@ -157,10 +169,25 @@ void AgentTable::takeInDryRun(int agent, const std::vector<double>& plainAmounts
   if (!isAnyLeft) agents[agent].taken = true;
 }
 
-void AgentTable::endDryRun(int agent, const std::vector<double>& before) {
-  agents[agent].taken = false;
-  readAmounts(agent);
+void AgentTable::endDryRun(const std::vector<double>& before) {
+  for (const int32_t agent : inDryRun_) {
+    agents[agent].taken = false;
+    agents[agent].dryRunAt = -1;
+    readAmounts(agent);
+  }
+  inDryRun_.clear();
+  dryRunLots_.clear();
   headroom = before;
+}
+
+bool AgentTable::hasRoomFor(int agent, const TaskRequest& request) const {
+  return std::ranges::none_of(request.entries,
+                              [&](const TaskEntry& entry) { return free_[entry.kind][agent] < entry.amount; });
+}
+
+void AgentTable::renewFamilyBounds() {
+  families.forgetFree();
+  stocked.forEach([this](int agent) { families.noteFree(agent, free_); });
 }
 
 double AgentTable::amountWithout(int agent, int kind, int flags) const {

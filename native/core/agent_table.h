@@ -24,6 +24,7 @@
 #include "core/agent_ranks.h"
 #include "core/agent_set.h"
 #include "core/cache_aligned.h"
+#include "core/family_table.h"
 #include "core/opcodes.h"
 #include "core/prefetch.h"
 #include "core/simd.h"
@@ -68,6 +69,8 @@ struct alignas(CACHE_LINE / 2) Agent {
   /** What the agent offers, unless it is `taken`. The table has a reference. */
   Value value = EMPTY;
   uint32_t ordinal = 0;
+  /** Where the table has the amounts that a dry run has left of its lots; -1: the dry run has no step on it. */
+  int32_t dryRunAt = -1;
   uint8_t bars = 0;
   /** The flags that any lot of the agent has. */
   uint8_t lotFlags = 0;
@@ -83,7 +86,7 @@ struct alignas(CACHE_LINE / 2) Agent {
 class AgentTable {
  public:
   AgentTable(int kinds, ValueStore& values)
-      : kinds(kinds), headroom(kinds, 0.0), isNonScalar(kinds, 0), values_(values), free_(kinds) {}
+      : kinds(kinds), headroom(kinds, 0.0), isNonScalar(kinds, 0), families(kinds), values_(values), free_(kinds) {}
 
   AgentTable(const AgentTable&) = delete;
   AgentTable& operator=(const AgentTable&) = delete;
@@ -106,6 +109,7 @@ class AgentTable {
   /** The candidates of the next cycle over named agents. */
   AgentSet named;
   std::array<AgentRanks, GROUPS> ranks;
+  FamilyTable families;
 
   /** The capacity of the twin, which limits new ids. */
   int capacity() const { return capacity_; }
@@ -175,12 +179,14 @@ class AgentTable {
 
   /**
    * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
-   * agent's value. REQUIRES: no other agent's lots are read until `endDryRun`.
+   * agent's value.
    */
   void takeInDryRun(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts);
 
+  bool isInDryRun(int agent) const { return agents[agent].dryRunAt >= 0; }
+
   /** Undoes a dry run; `before` is the headroom before it. */
-  void endDryRun(int agent, const std::vector<double>& before);
+  void endDryRun(const std::vector<double>& before);
 
   /** Writes the scalars of an agent without shared lots, and the part of them under quota. */
   void sum(int agent, std::vector<double>& scalars, std::vector<double>& governed) const {
@@ -201,6 +207,12 @@ class AgentTable {
     }
     return true;
   }
+
+  /** False only if a task of the request does not fit on the agent. */
+  bool hasRoomFor(int agent, const TaskRequest& request) const;
+
+  /** Lowers the families' bounds to what their agents have now. REQUIRES: no dry run. */
+  void renewFamilyBounds();
 
   /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
   int scarcestKind(const std::vector<double>& least) const;
@@ -237,6 +249,7 @@ class AgentTable {
   /** Opens an agent that has changed, if it has something to offer. */
   void restock(int agent) {
     if (!agents[agent].offerable || !hasAnything(agent)) return unstock(agent);
+    if (!families.list.empty()) families.noteFree(agent, free_);
     stocked.add(agent);
     openAgent(agent);
   }
@@ -265,6 +278,9 @@ class AgentTable {
   /** The lots of one agent. */
   mutable Lots unpacked_;
   mutable int unpackedAgent_ = NO_AGENT;
+  /** The agents on which a dry run has booked steps, and the amounts that it has left of their lots. */
+  std::vector<int32_t> inDryRun_;
+  std::vector<double> dryRunLots_;
   int capacity_ = 0;
   AlignedVector<double> plain_;
   /** For each kind the amounts of all agents: one column is read fast. */

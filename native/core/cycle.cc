@@ -24,7 +24,8 @@ Cycle::Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters&
       counters_(counters),
       visit_(tables, options, counters),
       candidates_(tables),
-      order_(tables.agents, candidates_) {}
+      order_(tables.agents, candidates_),
+      matching_(tables, options, visit_, candidates_, order_) {}
 
 void Cycle::start(double run, bool allAgents) {
   AgentTable& agents = tables_.agents;
@@ -130,23 +131,37 @@ METE_NOINLINE void Cycle::readDemands() {
     if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
     isFirst = false;
   });
+  isMatched_ = matching_.applies();
 }
 
-METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
+void Cycle::runStage(double run, int stage) {
   // Math.imul takes a run modulo 2^32, too.
   const uint32_t salt = stageSalt(options_.seed, static_cast<uint32_t>(static_cast<uint64_t>(run)), stage);
   if (isOver(stage) || !visit_.beginStage(run, stage, salt)) return;
 
+  int agent = firstAgent(stage, salt);
+  if (agent < 0) return;
+  if (!hasReadDemands_) readDemands();
+
+  if (isMatched_) {
+    matching_.run(stage, salt, agent, mostGrants > 0 ? mostGrants - tables_.grants.count() : SIZE_MAX);
+    agent = isOver(stage) ? -1 : firstAgent(stage, salt);
+  }
+  visitAgents(agent, run, stage);
+}
+
+/** Starts the order of a stage. Returns its first candidate, or -1. */
+int Cycle::firstAgent(int stage, uint32_t salt) {
   candidates_.beginStage(stage);
   order_.start(salt, isPermuted());
+  return order_.next();
+}
+
+METE_NOINLINE METE_FLATTEN void Cycle::visitAgents(int first, double run, int stage) {
   tables_.grants.records.reserve(candidates_.open().size());
   size_t vainVisits = 0;
   size_t narrowAt = VAIN_VISITS;
-  while (!isOver(stage)) {
-    const int agent = order_.next();
-    if (agent < 0) return;
-    if (!hasReadDemands_) readDemands();
-
+  for (int agent = first; agent >= 0; agent = isOver(stage) ? -1 : order_.next()) {
     prefetchLater();
     vainVisits = visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
     if (vainVisits < narrowAt || !options_.incremental) continue;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/candidates.h"
+#include "core/matching.h"
 #include "core/visit.h"
 #include "core/visit_order.h"
 
@@ -40,6 +41,8 @@ class Cycle {
   bool isAnyNamedClosed() const;
   void runStages(double run);
   void runStage(double run, int stage);
+  int firstAgent(int stage, uint32_t salt);
+  void visitAgents(int first, double run, int stage);
   bool visitAgent(int agent, double run, int stage);
   void prefetchLater() const;
   bool isFull() const { return mostGrants > 0 && tables_.grants.count() >= mostGrants; }
@@ -53,9 +56,11 @@ class Cycle {
   Visit visit_;
   Candidates candidates_;
   VisitOrder order_;
+  Matching matching_;
   /** Visited agents that are opened again after the cycle. */
   std::vector<int32_t> reopened_;
   bool hasReadDemands_ = false;
+  bool isMatched_ = false;
 };
 
 }  // namespace mete

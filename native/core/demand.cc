@@ -15,6 +15,9 @@ namespace {
  */
 constexpr double SINGLE_STEPS = 4096;
 
+/** A step of a matching takes one task, and one more for each so many that its request has got. */
+constexpr double SINGLE_MATCHES = 256;
+
 }  // namespace
 
 void DemandTable::set(int client, std::vector<TaskRequest> requests) {
@@ -84,7 +87,8 @@ bool TaskCut::cut(int agent, const std::vector<EngineLot>& agentLots, std::vecto
   for (size_t l = 0; l < agentLots.size(); l++) {
     double& needed = needed_[agentLots[l].kind];
     // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
-    const bool isCounted = mode == CutMode::STEP || (agentLots[l].flags & LotFlag::NON_SCALAR) == 0;
+    const bool isCounted =
+        mode == CutMode::STEP || mode == CutMode::MATCH || (agentLots[l].flags & LotFlag::NON_SCALAR) == 0;
     if (needed <= 0) {
       lots[l] = 0;
     } else if (isCounted && lots[l] > needed) {
@@ -108,8 +112,7 @@ bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mo
   tasks.clear();
   for (const TaskRequest& request : requests) {
     const bool isExcluded = isExcludedBy(excluded_, request.constraint, agent);
-    const double open = usesAllowances ? request.allowance : request.wanted;
-    double fitting = mode == CutMode::PORTION ? request.portion : open - request.portion;
+    double fitting = mostTasks(request, mode);
     if (request.entries.empty() || isExcluded || (mode == CutMode::STEP && any)) fitting = 0;
     for (const TaskEntry& entry : request.entries) {
       if (!(fitting > 0)) break;
@@ -127,6 +130,13 @@ bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mo
     }
   }
   return any;
+}
+
+double TaskCut::mostTasks(const TaskRequest& request, CutMode mode) const {
+  if (mode == CutMode::PORTION) return request.portion;
+  if (mode != CutMode::MATCH) return (usesAllowances ? request.allowance : request.wanted) - request.portion;
+  if (&request != matched) return 0;
+  return std::min(request.wanted - request.portion, 1 + std::floor(request.portion / SINGLE_MATCHES));
 }
 
 }  // namespace mete

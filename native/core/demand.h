@@ -26,7 +26,7 @@ struct TaskRequest {
   /** Tasks still to be offered. */
   double wanted;
   std::vector<TaskEntry> entries;
-  /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
+  /** In a dry run, the tasks that it has booked; then those of the next grant. Otherwise 0. */
   double portion = 0;
   /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
   double allowance = 0;
@@ -41,8 +41,11 @@ inline double needOf(const TaskRequest& request, int kind) {
   return need;
 }
 
-/** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
-enum class CutMode { ALL, STEP, PORTION };
+/**
+ * The tasks to which an offer is cut: all that fit, the next step of a division, that of a matching, or the portions
+ * that a dry run has found.
+ */
+enum class CutMode { ALL, STEP, MATCH, PORTION };
 
 /** Lots that are not interchangeable with plain amounts, or cannot be divided. */
 inline constexpr int NOT_FOR_TASKS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::INDIVISIBLE | LotFlag::SPECIAL;
@@ -63,8 +66,7 @@ class DemandTable {
 
   bool states(int client) const { return static_cast<size_t>(client) < rows_.size() && rows_[client].isStated; }
 
-  /** REQUIRES: the client states a demand. */
-  std::span<TaskRequest> of(int client) { return rows_[client].requests; }
+  std::span<TaskRequest> of(int client) { return states(client) ? rows_[client].requests : std::span<TaskRequest>(); }
 
   void set(int client, std::vector<TaskRequest> requests);
 
@@ -114,6 +116,8 @@ class TaskCut {
   std::vector<double> tasks;
   /** Whether a step takes all that fits of an allowance, instead of one task. */
   bool usesAllowances = false;
+  /** The request that takes a step of a matching. */
+  const TaskRequest* matched = nullptr;
 
   /**
    * Fills `tasks`, and reduces the offer (plain amounts, and an amount for each lot) to what they need; false if none
@@ -124,6 +128,7 @@ class TaskCut {
 
  private:
   bool count(int agent, std::span<const TaskRequest> requests, CutMode mode);
+  double mostTasks(const TaskRequest& request, CutMode mode) const;
 
   const int kinds_;
   const Exclusions& excluded_;

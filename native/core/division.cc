@@ -9,20 +9,20 @@
 
 namespace mete {
 
-void Division::begin(int agent) {
-  agent_ = agent;
+void Division::begin() {
   steps = 0;
   bookings_.resize(tables_.roles.clients.size());
   droppedIn_.resize(tables_.roles.clients.size(), 0);
 }
 
-void Division::book(int client, Offering& offering, const std::vector<double>& tasks) {
+void Division::book(int agent, int client, Offering& offering, const std::vector<double>& tasks) {
   if (steps == 0) save();
   if (!hasPortion(client)) addBooking(client);
   Booking& booking = bookings_[client];
 
-  offering.settle(agent_, topRoleOf(client));
-  tables_.agents.takeInDryRun(agent_, offering.plain, offering.lots);
+  offering.dropShared(agent);
+  offering.settle(agent, topRoleOf(client));
+  tables_.agents.takeInDryRun(agent, offering.plain, offering.lots);
   tables_.headroom.recount();
   addToSorters(client, offering.allocated, 1);
 
@@ -35,7 +35,7 @@ void Division::book(int client, Offering& offering, const std::vector<double>& t
 
 void Division::rollBack() {
   RoleTable& roles = tables_.roles;
-  tables_.agents.endDryRun(agent_, free_);
+  tables_.agents.endDryRun(free_);
   tables_.headroom.required = required_;
   tables_.headroom.recount();
 

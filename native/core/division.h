@@ -1,8 +1,8 @@
 /**
- * The division of one agent among competing clients. Twin of src/allocator/engine/division.ts.
+ * A dry run that divides agents among competing clients. Twin of src/allocator/engine/division.ts.
  *
- * A dry run books one step after the other in the real tables, so that sorters, quota and reservations apply to each.
- * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
+ * It books one step after the other in the real tables, so that sorters, quota and reservations apply to each. It is
+ * then rolled back. What remains is the `portion` of each request, which is granted in one piece on each agent.
  */
 #pragma once
 
@@ -24,7 +24,7 @@ class Division {
   /** The number of steps that the dry run has booked. */
   uint32_t steps = 0;
 
-  void begin(int agent);
+  void begin();
 
   bool hasPortion(int client) const { return bookings_[client].steps > 0; }
 
@@ -37,7 +37,7 @@ class Division {
   bool isDropped(int client) const { return droppedIn_[client] == serial_; }
 
   /** Books the shaped offer, which has `tasks` for each request of the client. */
-  void book(int client, Offering& offering, const std::vector<double>& tasks);
+  void book(int agent, int client, Offering& offering, const std::vector<double>& tasks);
 
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
   void rollBack();
@@ -61,7 +61,6 @@ class Division {
   void addToSorters(int client, const std::vector<double>& amounts, double grants);
 
   EngineTables& tables_;
-  int agent_ = 0;
   /** Counts the calls of `admitAll`, so that `droppedIn_` needs no clearing. */
   uint64_t serial_ = 0;
   std::vector<uint64_t> droppedIn_;

@@ -1,12 +1,10 @@
-/** The rounds of a filling, and its walk over the sorters. */
+/** The rounds of a filling. */
 #include "core/filling.h"
 
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <span>
 
-#include "core/mix32.h"
 #include "core/visit.h"
 
 namespace mete {
@@ -23,7 +21,12 @@ constexpr size_t MAX_STEPS_PER_CLIENT = 1024;
 }  // namespace
 
 Filling::Filling(EngineTables& tables, const EngineOptions& options, const Slots& slots)
-    : tables_(tables), options_(options), slots_(slots), surplus_(options.kinds, 0.0), amounts_(options.kinds, 0.0) {}
+    : tables_(tables),
+      options_(options),
+      slots_(slots),
+      first_(tables, options, [this](int client) { return canStep(client); }),
+      surplus_(options.kinds, 0.0),
+      amounts_(options.kinds, 0.0) {}
 
 double Filling::run(const std::vector<int32_t>& competitors, double freeSlots, int stage, uint32_t salt) {
   begin(competitors, stage);
@@ -79,11 +82,11 @@ Filling::Quota Filling::readQuota(int topRole, int stage) const {
 }
 
 void Filling::bookRound(double step) {
-  skipped_.clear();
+  first_.begin();
   for (size_t n = MAX_STEPS_PER_CLIENT * members_.size(); n > 0; n--) {
     salt_++;
-    Member* member = options_.randomRoles ? drawBelow(0, Tree::OF_ROLES, 0) : firstBelow(0, Tree::OF_ROLES);
-    if (member == nullptr || !takesStep(*member, step)) return;
+    const int client = first_.find(salt_);
+    if (client == NO_CLIENT || !takesStep(members_[memberOf_[client]], step)) return;
   }
 }
 
@@ -147,51 +150,9 @@ TaskRequest* Filling::nextRequest(int client) {
   return nullptr;
 }
 
-/** The first member below a sorter node that can take a step. */
-Filling::Member* Filling::firstBelow(int parent, Tree tree) {
-  ReadyClients& ready = tables_.ready;
-  const std::span<const int32_t> children = tables_.forest.children(parent);
-
-  // A step moves one child. If the last skipped child has kept its place, so have those before it.
-  const auto skipped = skipped_.find(parent);
-  const bool isKept = skipped != skipped_.end() && children[skipped->second.count - 1] == skipped->second.last;
-  const size_t from = isKept ? skipped->second.count : 0;
-
-  for (size_t i = ready.next(parent, children, from); i < children.size(); i = ready.next(parent, children, i + 1)) {
-    Member* member = firstAt(children[i], tree);
-    if (member == nullptr) continue;
-
-    if (i > from) skipped_[parent] = {i, children[i - 1]};
-    return member;
-  }
-  return nullptr;
-}
-
-Filling::Member* Filling::drawBelow(int root, Tree tree, uint32_t treeSalt) {
-  Shuffle& shuffle = shuffles_.start(tables_.forest, root, drawSalt(salt_, 0, treeSalt));
-  for (int node = shuffle.next(); node >= 0; node = shuffle.next()) {
-    Member* member = tables_.ready.maySkip(node) ? nullptr : firstAt(node, tree);
-    if (member != nullptr) return member;
-  }
-  return nullptr;
-}
-
-Filling::Member* Filling::firstAt(int node, Tree tree) {
-  const RoleTable& roles = tables_.roles;
-  if (tree == Tree::OF_FRAMEWORKS) {
-    const auto found = memberOf_.find(roles.clientAt(node));
-    if (found == memberOf_.end()) return nullptr;
-
-    Member& member = members_[found->second];
-    return member.quota->isReached || nextRequest(member.client) == nullptr ? nullptr : &member;
-  }
-  if (tables_.forest.state(node) == NodeState::INTERNAL) return firstBelow(node, tree);
-
-  const int role = roles.roleAt(node);
-  const int root = role < 0 ? -1 : roles.roles[role].frameworkRoot;
-  if (!tables_.forest.isRoot(root)) return nullptr;
-  if (options_.randomFrameworks) return drawBelow(root, Tree::OF_FRAMEWORKS, roles.roles[role].treeSalt);
-  return firstBelow(root, Tree::OF_FRAMEWORKS);
+bool Filling::canStep(int client) {
+  const auto found = memberOf_.find(client);
+  return found != memberOf_.end() && !members_[found->second].quota->isReached && nextRequest(client) != nullptr;
 }
 
 }  // namespace mete

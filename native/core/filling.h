@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/demand.h"
-#include "core/shuffle.h"
+#include "core/first_client.h"
 #include "core/slots.h"
 
 namespace mete {
@@ -25,6 +25,9 @@ struct EngineTables;
 class Filling {
  public:
   Filling(EngineTables& tables, const EngineOptions& options, const Slots& slots);
+
+  Filling(const Filling&) = delete;
+  Filling& operator=(const Filling&) = delete;
 
   /** Sets the allowances, and returns the slots that they take. REQUIRES: the allowances are 0. */
   double run(const std::vector<int32_t>& competitors, double freeSlots, int stage, uint32_t salt);
@@ -47,14 +50,6 @@ class Filling {
     double lastTasks = 0;
   };
 
-  /** The first children of a sorter node, which lead to no further step in this round. */
-  struct Skipped {
-    size_t count;
-    int last;
-  };
-
-  enum class Tree { OF_ROLES, OF_FRAMEWORKS };
-
   void begin(const std::vector<int32_t>& competitors, int stage);
   Quota readQuota(int topRole, int stage) const;
   void bookRound(double step);
@@ -63,9 +58,7 @@ class Filling {
   void book(const Member& member, TaskRequest& request, double tasks);
   void addToSorters(int client, const TaskRequest& request, double tasks);
   TaskRequest* nextRequest(int client);
-  Member* firstBelow(int parent, Tree tree);
-  Member* drawBelow(int root, Tree tree, uint32_t treeSalt);
-  Member* firstAt(int node, Tree tree);
+  bool canStep(int client);
 
   EngineTables& tables_;
   const EngineOptions& options_;
@@ -73,8 +66,7 @@ class Filling {
   std::vector<Member> members_;
   std::unordered_map<int, size_t> memberOf_;
   std::unordered_map<int, Quota> quotas_;
-  std::unordered_map<int, Skipped> skipped_;
-  Shuffles shuffles_;
+  FirstClient first_;
   std::vector<double> surplus_;
   std::vector<double> amounts_;
   double freeSlots_ = 0;

@@ -267,6 +267,13 @@ METE_NOINLINE Value Offering::toValue(int agent) {
   return values_.make(out, to);
 }
 
+void Offering::dropShared(int agent) {
+  const Lots& agentLots = agents_.lots(agent);
+  for (size_t l = 0; l < agentLots.size(); l++) {
+    if ((agentLots[l].flags & LotFlag::SHARED) != 0) lots[l] = 0;
+  }
+}
+
 void Offering::settle(int agent, int top) {
   const size_t at = roles_.index(top);
   copyAmounts(allocated.data(), plain.data(), kinds_);

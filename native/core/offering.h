@@ -67,6 +67,9 @@ class Offering {
   /** The shaped offer as a value; the caller gets its reference. Ranges and sets are whole. */
   Value toValue(int agent);
 
+  /** Removes shared lots from the shaped offer. A dry run cannot book them, and no task needs them. */
+  void dropShared(int agent);
+
   /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
   void settle(int agent, int top);
 

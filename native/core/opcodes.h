@@ -63,8 +63,10 @@ struct Op {
     FIND_REFUSALS = 59,
     READ_REFUSAL = 60,
     READ_MEMORY = 61,
+    SET_FAMILIES = 62,
+    SET_AGENT_FAMILY = 63,
     /** One more than the last code. */
-    END = 62,
+    END = 64,
   };
 };
 

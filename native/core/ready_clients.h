@@ -41,6 +41,13 @@ class ReadyClients {
   /** REQUIRES: the client exists. */
   bool has(int client) const { return levels_[client] <= maxLevel_; }
 
+  /** The number of grants that a ready client may still get in this cycle. */
+  size_t grantsLeft(int client) const {
+    const Client& c = roles_.clients[client];
+    if (c.room < 0) return SIZE_MAX;
+    return static_cast<size_t>(allowsOverdraft() ? c.room + c.overdraft : c.room);
+  }
+
   /** Whether a walk may leave out a node. An engine that is not incremental leaves out none. */
   bool maySkip(int node) const { return !isReady(nodes_.groupOf(node)) && forest_.incremental; }
 

@@ -19,12 +19,12 @@ constexpr double FEW_FRESH = 1.0 / 4;
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
     : leastNeeded(options.kinds, 0.0),
       contention(tables, options, *this),
+      taskCut(options.kinds, tables.excluded),
+      division(tables),
       tables_(tables),
       options_(options),
       counters_(counters),
-      offering_(tables.roles, tables.agents, tables.headroom, tables.values),
-      taskCut_(options.kinds, tables.excluded),
-      division_(tables) {}
+      offering_(tables.roles, tables.agents, tables.headroom, tables.values) {}
 
 bool Visit::beginStage(double run, int stage, uint32_t salt) {
   run_ = run;
@@ -53,14 +53,9 @@ bool Visit::findUnmetNodes() {
   return any;
 }
 
-/** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
-bool Visit::hasAnythingWanted() const {
-  return tables_.agents.hasAnything(agent_) && (!isAllStated || tables_.agents.hasAtLeast(agent_, leastNeeded));
-}
-
 /** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
 bool Visit::isWorthOffering() {
-  if (!hasAnythingWanted()) return false;
+  if (!isWanted(agent_)) return false;
   if (!options_.incremental) return true;
 
   for (size_t minimum = 0; minimum < tables_.roles.minimums.size(); minimum++) {
@@ -87,7 +82,7 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
     isAnyRoleWalked_ = false;
     hasGranted_ = false;
     walk();
-    if (cutMode_ == CutMode::PORTION) division_.end();
+    if (cutMode_ == CutMode::PORTION) division.end();
     cutMode_ = CutMode::ALL;
     if (mayBeSpent && !isAnyRoleWalked_) headroom.noteSpent(agent);
   }
@@ -104,21 +99,21 @@ void Visit::walk() {
 
 /** The dry run of a division: first the allowances, then single tasks. */
 METE_NOINLINE void Visit::divide() {
-  division_.begin(agent_);
+  division.begin();
   cutMode_ = CutMode::STEP;
   if (contention.usesAllowances(agent_)) bookSteps(true);
   bookSteps(false);
 
-  cutMode_ = division_.steps > 0 ? CutMode::PORTION : CutMode::ALL;
-  if (division_.steps > 0) division_.rollBack();
+  cutMode_ = division.steps > 0 ? CutMode::PORTION : CutMode::ALL;
+  if (division.steps > 0) division.rollBack();
 }
 
 /** Each walk books a step for the first client that can use one, and ends there. */
 void Visit::bookSteps(bool usesAllowances) {
   const uint32_t salt = salt_;
-  division_.admitAll();
-  taskCut_.usesAllowances = usesAllowances;
-  for (uint32_t step = division_.steps; step == division_.steps && hasAnythingWanted(); step++) {
+  division.admitAll();
+  taskCut.usesAllowances = usesAllowances;
+  for (uint32_t step = division.steps; step == division.steps && isWanted(agent_); step++) {
     // Random sorters draw a new order for each step.
     salt_ = salt + step;
     walk();
@@ -129,19 +124,40 @@ void Visit::bookSteps(bool usesAllowances) {
 
 /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
 METE_NOINLINE bool Visit::takesStep(int role, int client) {
-  if (client < 0 || division_.isDropped(client) || !tables_.demands.isDivisible(client)) return false;
+  if (client < 0 || division.isDropped(client) || !tables_.demands.isDivisible(client)) return false;
 
   // The minimum and the filters concern the whole offer, which is at least as large as its first step.
-  const bool fits = division_.hasPortion(client) ? shape(role, client, stage_) && fitsDemand(client)
-                                                 : isEligible(client) && shapeFor(role, client, stage_);
+  const bool fits = division.hasPortion(client) ? shape(role, client, stage_) && fitsDemand(client)
+                                                : isEligible(client) && shapeFor(role, client, stage_);
   if (!fits) {
-    division_.drop(client);
+    division.drop(client);
     return false;
   }
 
-  division_.book(client, offering_, taskCut_.tasks);
+  division.book(agent_, client, offering_, taskCut.tasks);
   anythingLeft_ = false;
   return true;
+}
+
+bool Visit::booksStep(int agent, int client, const TaskRequest* request, bool isFirst) {
+  const int role = tables_.roles.clients[client].role;
+  agent_ = agent;
+  cutMode_ = CutMode::MATCH;
+  taskCut.matched = request;
+
+  const bool fits = isFirst ? wouldTake(client, stage_)
+                            : offering_.beginRole(agent, role) && shape(role, client, stage_) && fitsDemand(client);
+  if (fits) division.book(agent, client, offering_, taskCut.tasks);
+  cutMode_ = CutMode::ALL;
+  return fits;
+}
+
+void Visit::grantPortions(int agent, int client) {
+  agent_ = agent;
+  cutMode_ = CutMode::PORTION;
+  counters_.visits++;
+  if (wouldTake(client, stage_)) grant(client);
+  cutMode_ = CutMode::ALL;
 }
 
 /** Whether a walk over all roles is known to grant nothing. */
@@ -352,11 +368,11 @@ bool Visit::shape(int role, int client, int stage) {
 /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
 METE_NOINLINE bool Visit::fitsDemand(int client) {
   DemandTable& demands = tables_.demands;
-  taskCut_.tasks.clear();
+  taskCut.tasks.clear();
   if (!demands.states(client)) return true;
   const Lots& lots = tables_.agents.lots(agent_);
   const CutMode mode = demands.isDivisible(client) ? cutMode_ : CutMode::ALL;
-  if (!taskCut_.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client), mode)) return false;
+  if (!taskCut.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client), mode)) return false;
   // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
   if (demands.isMixed(client)) tables_.agents.agents[agent_].grantedRun = run_;
   return offering_.trimGuarantee(agent_);
@@ -389,8 +405,8 @@ void Visit::useUp(int client) {
   if (tables_.demands.states(client)) {
     const std::span<TaskRequest> requests = tables_.demands.of(client);
     for (size_t r = 0; r < requests.size(); r++) {
-      requests[r].wanted -= taskCut_.tasks[r];
-      requests[r].allowance -= taskCut_.tasks[r];
+      requests[r].wanted -= taskCut.tasks[r];
+      requests[r].allowance -= taskCut.tasks[r];
     }
     contention.noteAllowances(client);
   }
@@ -438,13 +454,13 @@ METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
 /** Enters the shaped offer in the list of grants and in the ledger. */
 void Visit::book(int client) {
   if (offering_.isWhole(agent_)) {
-    tables_.grants.add(client, agent_, tables_.agents.available(agent_), taskCut_.tasks);
+    tables_.grants.add(client, agent_, tables_.agents.available(agent_), taskCut.tasks);
     tables_.ledger.grantAll(client, agent_);
     return;
   }
 
   const Value granted = offering_.toValue(agent_);
-  tables_.grants.add(client, agent_, granted, taskCut_.tasks);
+  tables_.grants.add(client, agent_, granted, taskCut.tasks);
   tables_.ledger.grant(client, agent_, granted);
   tables_.values.drop(granted);
 }

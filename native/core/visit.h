@@ -89,6 +89,8 @@ class Visit {
   bool isAllStated = false;
   std::vector<double> leastNeeded;
   Contention contention;
+  TaskCut taskCut;
+  Division division;
 
   void beginCycle() {
     if (!offering_.grantedShared.empty()) offering_.grantedShared.clear();
@@ -103,6 +105,17 @@ class Visit {
   /** Whether the client would get a grant on the visited agent if it were the first in this stage. */
   bool wouldTake(int client, int stage);
 
+  /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
+  bool isWanted(int agent) const {
+    return tables_.agents.hasAnything(agent) && (!isAllStated || tables_.agents.hasAtLeast(agent, leastNeeded));
+  }
+
+  /** Books a step of a matching, if one fits. `isFirst`: the client has no earlier one on the agent. */
+  bool booksStep(int agent, int client, const TaskRequest* request, bool isFirst);
+
+  /** Grants the portions of the client's requests on the agent; if its demand is not divisible, all that it takes. */
+  void grantPortions(int agent, int client);
+
  private:
   bool findUnmetNodes();
   bool isInVain(bool isClosed);
@@ -111,7 +124,6 @@ class Visit {
   void divide();
   void bookSteps(bool usesAllowances);
   bool takesStep(int role, int client);
-  bool hasAnythingWanted() const;
   bool isWorthOffering();
   void shuffleRoles();
   void walkRoles(int parent);
@@ -163,9 +175,7 @@ class Visit {
   std::vector<int64_t> coverVerdicts_;
   std::vector<int64_t> minimumVerdicts_;
   Offering offering_;
-  TaskCut taskCut_;
   CutMode cutMode_ = CutMode::ALL;
-  Division division_;
   Shuffles shuffles_;
 };
 

@@ -217,6 +217,17 @@ class BytePlayer {
       case Op::SET_DEMAND:
         writeDemand();
         break;
+      case Op::SET_FAMILIES:
+        writeNumbers(2, 0);
+        write(3);
+        for (int family = 0; family < 3; family++) {
+          write(below(2));
+          write(amount());
+        }
+        break;
+      case Op::SET_AGENT_FAMILY:
+        writeNumbers(2, 0);
+        break;
       default:
         if (opcode >= Op::DEFINE_DESCRIPTOR) return writeLedgerOperands(opcode);
         writeNumbers(1, 0);

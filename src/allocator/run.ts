@@ -161,6 +161,7 @@ function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
   if (isAll) startGangs(state);
+  state.families.send(state);
   const firstRow = offers.count;
   if (state.steer === null) visits.visit(candidates);
   else state.steer.direct(visits);

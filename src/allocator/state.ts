@@ -22,6 +22,7 @@ import { EngineProgram } from './program/program.js';
 import { ClientColumns } from './roles/client-columns.js';
 import { RoleTree } from './roles/role-tree.js';
 import { Ids, SorterTree } from './roles/sorter-tree.js';
+import { SentFamilies } from './program/sent-families.js';
 import { ClusterTotals } from './agents/totals.js';
 import { newUsageTable, type UsageTable } from './roles/usage-table.js';
 import { MAX_FIRST_OFFERS, OfferWindows } from './filters/windows.js';
@@ -135,6 +136,7 @@ export interface AllocatorState {
   /** Clients that wait for resources that no agent has, with the number of kinds when their demand was sent. */
   readonly awaitingKinds: Map<Client, number>;
   readonly totals: ClusterTotals;
+  readonly families: SentFamilies;
   whitelist: ReadonlySet<string> | null;
   paused: boolean;
   expectedAgents: number | null;
@@ -313,6 +315,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
     rerankedRoles: new Set(),
     awaitingKinds: new Map(),
     totals: new ClusterTotals(),
+    families: new SentFamilies(),
     whitelist: null,
     paused: false,
     expectedAgents: null,

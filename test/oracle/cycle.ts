@@ -2,7 +2,8 @@
  * One allocation cycle over the candidate agents.
  *
  * Stage 1 allocates to roles with unmet guarantees, stage 2 the rest to all roles. Roles are sorted once per agent, and
- * frameworks once per role; grants only affect later orders. A contended agent is first divided in a dry run.
+ * frameworks once per role; grants only affect later orders. A contended agent is first divided in a dry run. In a busy
+ * cluster with several families, a stage begins with a matching.
  */
 import { drawSalt, nameSalt, stageSalt } from '../../src/base/mix32.js';
 import { Resources } from '../../src/resources/resources.js';
@@ -16,6 +17,7 @@ import { cutToDemand, firstUnmet, openTasks, type OracleRequest } from './demand
 import type { Client } from './filling.js';
 import type { OracleFramework } from './framework.js';
 import { collecting, gangOf, refresh } from './gangs.js';
+import { areFamiliesInUse, Matching } from './matching.js';
 import { isDefaultQuota } from './role-tree.js';
 import { canReceiveAgent, isAllocatable, isFiltered, lacksCapability, strip } from './rules.js';
 import type { OracleState } from './state.js';
@@ -218,8 +220,11 @@ function quotaConsumption(state: OracleState, topRole: string): Amounts {
 /** Runs the cycle: the offers in the order of their first grants. */
 export function allocationCycle(state: OracleState): { readonly offers: Offer[]; readonly isCutShort: boolean } {
   const cycle = new Cycle(state);
+  const isMatched = areFamiliesInUse(cycle);
   for (const stage of [1, 2]) {
     const salt = stageSalt(state.settings.seed, state.runs, stage);
+    if (isMatched) match(cycle, stage, salt);
+
     const contention = new Contention(cycle, stage, salt);
     for (const agent of agentsToVisit(state, salt)) {
       if (cycle.grants >= state.settings.offersPerRun) break;
@@ -237,6 +242,104 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   }
   if (cycle.isLowerOpen) state.gangs.isMore = true;
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
+}
+
+/** Matches tasks to agents in a dry run, and grants the pieces. */
+function match(cycle: Cycle, stage: number, salt: number): void {
+  const { state } = cycle;
+  const agents = agentsToVisit(state, salt);
+  const atStart = new Map(agents.map((agent) => [agent, agent.available]));
+  const dryRun = new DryRun(cycle);
+
+  const matching = new Matching(cycle, agents, (client, agent, most, isFirst) => {
+    const step = matchedStep(cycle, client, agent, stage, { most, isFirst, atStart: atStart.get(agent)! });
+    if (step !== null) dryRun.book(client, agent, step);
+    return step?.tasks ?? null;
+  });
+  const pieces = matching.run(stage, salt, (role) => stage === 2 || wantsGuarantees(cycle, role));
+  dryRun.rollBack();
+
+  for (const { client, agent, tasks } of pieces) {
+    if (cycle.grants >= state.settings.offersPerRun) break;
+
+    const choice = choose(cycle, client, agent, stage, cycle.divisible.includes(client) ? tasks : undefined);
+    if (choice === null) continue;
+
+    state.note('task matched to a family');
+    cycle.grant(client.framework, client.role, agent, choice);
+    cycle.consume(client.role, choice);
+  }
+}
+
+interface MatchedStep {
+  /** The most tasks of each request. */
+  readonly most: readonly number[];
+  /** Whether the client has no earlier step on the agent. */
+  readonly isFirst: boolean;
+  readonly atStart: Resources;
+}
+
+function matchedStep(
+  cycle: Cycle,
+  client: Client,
+  agent: OracleAgent,
+  stage: number,
+  step: MatchedStep,
+): Choice | null {
+  const { framework, role } = client;
+  const shaped = shape(cycle, client, agent, stage);
+  if (step.isFirst && !mayGet(cycle, client, agent, shaped.all)) return null;
+
+  const demand = framework.demands.get(role);
+  const open = demand === undefined ? [] : cycle.openTasks(client, agent).map((all, i) => Math.min(all, step.most[i]!));
+  const { tasks, part } =
+    demand === undefined
+      ? { tasks: [], part: shaped.all }
+      : cutToDemand(demand, open, agent, shaped.all, cycle.divisible.includes(client));
+  if (part.isEmpty || (step.isFirst && isFiltered(framework, role, agent, withWholeItems(part, step.atStart))))
+    return null;
+  return withProgress(shaped, part.nonShared(), tasks);
+}
+
+/** Steps that are booked as grants, and taken back. */
+class DryRun {
+  readonly steps: (Client & { readonly agent: OracleAgent; readonly used: Resources })[] = [];
+  private readonly before: Pick<Cycle, 'consumed' | 'requiredHeadroom' | 'availableHeadroom'>;
+
+  constructor(private readonly cycle: Cycle) {
+    const { consumed, requiredHeadroom, availableHeadroom } = cycle;
+    this.before = { consumed, requiredHeadroom, availableHeadroom };
+    cycle.consumed = new Map(consumed);
+  }
+
+  book(client: Client, agent: OracleAgent, step: Choice): void {
+    this.cycle.state.give(agent, client.framework.id, client.role, step.toOffer);
+    // A step of nothing but shared lots counts as a grant, too.
+    if (step.toOffer.isEmpty) this.countGrant(client, 1);
+    this.cycle.consume(client.role, step);
+    this.steps.push({ ...client, agent, used: step.toOffer });
+  }
+
+  rollBack(): void {
+    const { state } = this.cycle;
+    Object.assign(this.cycle, this.before);
+    for (const { framework, role, agent, used } of this.steps) {
+      state.takeBack(agent, framework.id, role, used);
+      this.countGrant({ framework, role }, -1);
+    }
+  }
+
+  private countGrant({ framework, role }: Client, grants: number): void {
+    const { state } = this.cycle;
+    const leaves = [state.roleSorter.leaf(role), state.frameworkSorter(role).leaf(framework.id)];
+    for (const node of leaves.flatMap((leaf) => leaf.upwards)) node.grants += grants;
+  }
+}
+
+/** An offer of this part would have the agent's ranges and sets whole. */
+function withWholeItems(part: Resources, atStart: Resources): Resources {
+  const whole = (lot) => atStart.lots.find((one) => one.descriptor.key === lot.descriptor.key)!;
+  return Resources.of(part.lots.map((lot) => (lot.descriptor.type === 'SCALAR' ? lot : whole(lot))));
 }
 
 /** The clients that a stage considers on an agent. */
@@ -262,11 +365,12 @@ function divide(
   stage: number,
   salt: number,
 ): Map<Client, number[]> | null {
-  const { state, consumed, requiredHeadroom, availableHeadroom } = cycle;
+  const { state } = cycle;
   const atStart = agent.available;
   const portions = new Map(cycle.divisible.map((client) => [client, cycle.openTasks(client, agent).fill(0)]));
   let remaining = new Set(cycle.divisible);
-  const steps: (Client & { readonly used: Resources })[] = [];
+  const dryRun = new DryRun(cycle);
+  const { steps } = dryRun;
 
   const takeStep = (allowances: Contention | null): boolean => {
     for (const client of clientsInOrder(cycle, agent, stage, (salt + steps.length) | 0)) {
@@ -280,29 +384,21 @@ function divide(
       }
 
       step.tasks.forEach((count, i) => (portion[i]! += count));
-      state.give(agent, client.framework.id, client.role, step.toOffer);
-      cycle.consume(client.role, step);
-      steps.push({ ...client, used: step.toOffer });
+      dryRun.book(client, agent, step);
       return true;
     }
     return false;
   };
 
-  cycle.consumed = new Map(consumed);
   if (contention.usesAllowances(agent)) while (takeStep(contention));
   remaining = new Set(cycle.divisible);
   while (takeStep(null)) state.note('task of a divided agent');
 
-  Object.assign(cycle, { consumed, requiredHeadroom, availableHeadroom });
-  for (const { framework, role, used } of steps) {
-    state.takeBack(agent, framework.id, role, used);
-    const leaves = [state.roleSorter.leaf(role), state.frameworkSorter(role).leaf(framework.id)];
-    for (const node of leaves.flatMap((leaf) => leaf.upwards)) node.grants--;
-  }
+  dryRun.rollBack();
   return steps.length > 0 ? portions : null;
 }
 
-interface DryRun {
+interface DividedAgent {
   /** The tasks of the client's earlier steps. */
   readonly portion: readonly number[];
   readonly atStart: Resources;
@@ -315,7 +411,7 @@ function nextStep(
   client: Client,
   agent: OracleAgent,
   stage: number,
-  { portion, atStart, allowances }: DryRun,
+  { portion, atStart, allowances }: DividedAgent,
 ): Choice | null {
   const { framework, role } = client;
   const demand = framework.demands.get(role)!;
@@ -333,11 +429,7 @@ function nextStep(
   const tasks = fitting.map((count, i) => (i === first ? Math.ceil(count / (allowances === null ? 4096 : 1)) : 0));
   const { part } = cutToDemand(demand, tasks, agent, shaped.all, true);
 
-  // The offer would have the agent's ranges and sets whole.
-  const offered = part.lots.map((lot) =>
-    lot.descriptor.type === 'SCALAR' ? lot : atStart.lots.find((one) => one.descriptor.key === lot.descriptor.key)!,
-  );
-  if (isFirst && isFiltered(framework, role, agent, Resources.of(offered))) return null;
+  if (isFirst && isFiltered(framework, role, agent, withWholeItems(part, atStart))) return null;
   return withProgress(shaped, part, tasks);
 }
 

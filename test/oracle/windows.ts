@@ -51,7 +51,11 @@ export class OracleWindows {
   }
 
   hasRoom(framework: OracleFramework, role: string): boolean {
-    return this.of(framework).get(role)?.room !== 0;
+    return this.roomOf(framework, role) > 0;
+  }
+
+  roomOf(framework: OracleFramework, role: string): number {
+    return this.of(framework).get(role)?.room ?? Infinity;
   }
 
   /** Counts a grant. */

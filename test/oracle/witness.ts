@@ -48,6 +48,7 @@ export const SITUATIONS = [
   'client with met demand passed over',
   'tasks wanted again',
   'task of a divided agent',
+  'task matched to a family',
   'gang fits now',
   'gang offered',
   'gang gathers',

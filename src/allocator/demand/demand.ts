@@ -13,7 +13,7 @@ import { tierOf } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
 
 /** Stands for a resource that no agent has: no agent has so much of anything. */
-const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60]];
+const NEVER = [0, 2 ** 60] as const;
 
 /** Whether the plan serves a request, instead of the engine. */
 export function isPlanned({ identity }: RequestRecord): boolean {
@@ -34,9 +34,10 @@ function sendRequests(state: AllocatorState, client: Client): void {
   const requests = client.demand?.map((request, i) => {
     const row = open[i] === 0 ? -1 : rowOfRequest(state, request, client.gang?.value ?? '');
     const encoded = encodeRequest(encoding, request, open[i]!, row);
-    if (encoded.entries === NEVER) awaitingKinds.set(client, encoding.kindCount);
+    if (encoded.entries.includes(NEVER)) awaitingKinds.set(client, encoding.kindCount);
     return encoded;
   });
+  state.families.areNeeded ||= open.some((tasks) => tasks > 0);
   program.setDemand(client.index, requests ?? null);
   if (client.gang?.collects === true) program.markGang(client.index);
 }
@@ -64,11 +65,10 @@ export function encodeRequest(
   wanted: number,
   constraint: number,
 ): ProgramRequest {
-  const entries: [kind: number, amount: number][] = [];
+  const entries: (readonly [kind: number, amount: number])[] = [];
   for (const [name, amount] of resources) {
     const kind = encoding.kindIfKnown(name);
-    if (kind === undefined) return { constraint, wanted, entries: NEVER };
-    entries.push([kind, amount]);
+    entries.push(kind === undefined ? NEVER : [kind, amount]);
   }
   return { constraint, wanted, entries };
 }

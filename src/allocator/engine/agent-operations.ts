@@ -3,6 +3,7 @@
  * native/core/agent_operations.
  */
 import { AgentSet, WORD_BITS } from './agent-set.js';
+import type { EngineFamily } from './family-table.js';
 import { Op } from './opcodes.js';
 import type { Handlers, Operands } from './operands.js';
 
@@ -62,6 +63,20 @@ function setMaxHashed(p: Operands): void {
   p.cycle.maxHashed = p.idOrNone();
 }
 
+function setFamilies(p: Operands): void {
+  const cpusKind = p.integer(0, p.kinds);
+  const memKind = p.integer(0, p.kinds);
+  const list: EngineFamily[] = [];
+  for (let count = p.count(); count > 0; count--) list.push({ tier: p.count(), ratio: p.positive() });
+  p.tables.agents.families.set(list, cpusKind, memKind);
+}
+
+function setAgentFamily(p: Operands): void {
+  const { families } = p.tables.agents;
+  const agent = p.agent();
+  families.assign(agent, p.integer(0, families.list.length));
+}
+
 export const AGENT_OPERATIONS: Handlers = [
   [Op.SET_AGENT, setAgent],
   [Op.REMOVE_AGENT, removeAgent],
@@ -70,4 +85,6 @@ export const AGENT_OPERATIONS: Handlers = [
   [Op.NAME_AGENTS, nameAgents],
   [Op.EXCLUDE_ALL, excludeAll],
   [Op.SET_MAX_HASHED, setMaxHashed],
+  [Op.SET_FAMILIES, setFamilies],
+  [Op.SET_AGENT_FAMILY, setAgentFamily],
 ];

@@ -14,6 +14,8 @@
  */
 import { AgentRanks } from './agent-ranks.js';
 import { AgentSet } from './agent-set.js';
+import type { EngineRequest } from './demand.js';
+import { FamilyTable } from './family-table.js';
 import { grown } from './grown.js';
 import { AgentBar, LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
 import { countItems, lotEnd } from './packed-lots.js';
@@ -86,6 +88,9 @@ export class AgentTable {
   /** The candidates of the next cycle over named agents. */
   readonly named = new AgentSet();
   readonly ranks = Array.from({ length: GROUPS }, () => new AgentRanks());
+  readonly families: FamilyTable;
+  /** The agents on which a dry run has booked steps, and the amounts that it has left of their lots. */
+  private readonly inDryRun = new Map<number, number[]>();
   /** The lots of one agent, and those that the list has had before. */
   private readonly unpacked: EngineLot[] = [];
   private readonly spareLots: EngineLot[] = [];
@@ -96,6 +101,7 @@ export class AgentTable {
     private readonly values: ValueStore,
   ) {
     this.kinds = kinds;
+    this.families = new FamilyTable(kinds);
     this.headroom = new Float64Array(kinds);
     this.isNonScalar = new Uint8Array(kinds);
     for (let k = 0; k < kinds; k++) this.free.push(new Float64Array(0));
@@ -268,11 +274,13 @@ export class AgentTable {
         unpacked.push(piece);
       }
     }
+
+    if (this.inDryRun.size > 0) this.inDryRun.get(agent)?.forEach((amount, l) => (unpacked[l]!.amount = amount));
   }
 
   /**
    * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
-   * agent's value. REQUIRES: no other agent's lots are read until `endDryRun`.
+   * agent's value.
    */
   takeInDryRun(agent: number, plain: Float64Array, lotAmounts: Float64Array): void {
     let isAnyLeft = false;
@@ -284,9 +292,12 @@ export class AgentTable {
     }
 
     const lots = this.lots(agent);
+    const left = this.inDryRun.get(agent) ?? [];
+    this.inDryRun.set(agent, left);
     for (let l = 0; l < lots.length; l++) {
       const lot = lots[l]!;
       lot.amount -= lotAmounts[l]!;
+      left[l] = lot.amount;
       this.free[lot.kind]![agent]! -= lotAmounts[l]!;
       if (isQuotaLot(lot)) this.headroom[lot.kind]! -= lotAmounts[l]!;
       if (lot.amount > 0) isAnyLeft = true;
@@ -294,10 +305,17 @@ export class AgentTable {
     if (!isAnyLeft) this.taken[agent] = 1;
   }
 
+  isInDryRun(agent: number): boolean {
+    return this.inDryRun.has(agent);
+  }
+
   /** Undoes a dry run; `headroom` is that before it. */
-  endDryRun(agent: number, headroom: Float64Array): void {
-    this.taken[agent] = 0;
-    this.readAmounts(agent);
+  endDryRun(headroom: Float64Array): void {
+    for (const agent of this.inDryRun.keys()) {
+      this.taken[agent] = 0;
+      this.readAmounts(agent);
+    }
+    this.inDryRun.clear();
     this.headroom.set(headroom);
   }
 
@@ -334,6 +352,18 @@ export class AgentTable {
   hasAtLeast(agent: number, least: Float64Array): boolean {
     for (let k = 0; k < this.kinds; k++) if (least[k]! > 0 && this.free[k]![agent]! < least[k]!) return false;
     return true;
+  }
+
+  /** False only if a task of the request does not fit on the agent. */
+  hasRoomFor(agent: number, { entries }: EngineRequest): boolean {
+    for (const { kind, amount } of entries) if (this.free[kind]![agent]! < amount) return false;
+    return true;
+  }
+
+  /** Lowers the families' bounds to what their agents have now. REQUIRES: no dry run. */
+  renewFamilyBounds(): void {
+    this.families.forgetFree();
+    for (const agent of this.stocked.members()) this.families.noteFree(agent, this.free);
   }
 
   /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
@@ -397,6 +427,7 @@ export class AgentTable {
   /** Opens an agent that has changed, if it has something to offer. */
   private restock(agent: number): void {
     if (this.offerable[agent] === 0 || !this.hasAnything(agent)) return this.unstock(agent);
+    if (this.families.list.length > 0) this.families.noteFree(agent, this.free);
     this.stocked.add(agent);
     this.openAgent(agent);
   }

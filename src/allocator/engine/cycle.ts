@@ -8,6 +8,7 @@
 import { stageSalt } from '../../base/mix32.js';
 import { Candidates } from './candidates.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
+import { Matching } from './matching.js';
 import { VisitOrder } from './visit-order.js';
 import type { EngineTables } from './tables.js';
 import type { Visit, VisitMaker } from './visit.js';
@@ -29,9 +30,11 @@ export class Cycle {
   private readonly visit: Visit;
   private readonly candidates: Candidates;
   private readonly order: VisitOrder;
+  private readonly matching: Matching;
   /** Visited agents that are opened again after the cycle. */
   private readonly reopened: number[] = [];
   private hasReadDemands = false;
+  private isMatched = false;
 
   constructor(
     private readonly tables: EngineTables,
@@ -42,6 +45,7 @@ export class Cycle {
     this.visit = makeVisit(tables, options, counters);
     this.candidates = new Candidates(tables);
     this.order = new VisitOrder(tables.agents, this.candidates);
+    this.matching = new Matching(tables, options, this.visit, this.candidates, this.order);
   }
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
@@ -140,22 +144,37 @@ export class Cycle {
       if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
       isFirst = false;
     });
+    this.isMatched = this.matching.applies();
   }
 
   private runStage(run: number, stage: number): void {
-    const { candidates, order, visit } = this;
     const salt = stageSalt(this.options.seed, run, stage);
-    if (this.isOver(stage) || !visit.beginStage(run, stage, salt)) return;
+    if (this.isOver(stage) || !this.visit.beginStage(run, stage, salt)) return;
 
-    candidates.beginStage(stage);
-    order.start(salt, this.isPermuted());
+    let agent = this.firstAgent(stage, salt);
+    if (agent < 0) return;
+    if (!this.hasReadDemands) this.readDemands();
+
+    if (this.isMatched) {
+      const { grants } = this.tables;
+      this.matching.run(stage, salt, agent, this.mostGrants > 0 ? this.mostGrants - grants.count : Infinity);
+      agent = this.isOver(stage) ? -1 : this.firstAgent(stage, salt);
+    }
+    this.visitAgents(agent, run, stage);
+  }
+
+  /** Starts the order of a stage. Returns its first candidate, or -1. */
+  private firstAgent(stage: number, salt: number): number {
+    this.candidates.beginStage(stage);
+    this.order.start(salt, this.isPermuted());
+    return this.order.next();
+  }
+
+  private visitAgents(first: number, run: number, stage: number): void {
+    const { candidates, order } = this;
     let vainVisits = 0;
     let narrowAt = VAIN_VISITS;
-    while (!this.isOver(stage)) {
-      const agent = order.next();
-      if (agent < 0) return;
-      if (!this.hasReadDemands) this.readDemands();
-
+    for (let agent = first; agent >= 0; agent = this.isOver(stage) ? -1 : order.next()) {
       vainVisits = this.visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
       if (vainVisits < narrowAt || !this.options.incremental) continue;
 

@@ -14,7 +14,7 @@ export interface EngineRequest {
   readonly entries: readonly { readonly kind: number; readonly amount: number }[];
   /** Tasks still to be offered. */
   wanted: number;
-  /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
+  /** In a dry run, the tasks that it has booked; then those of the next grant. Otherwise 0. */
   portion: number;
   /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
   allowance: number;
@@ -27,8 +27,14 @@ export function needOf({ entries }: EngineRequest, kind: number): number {
   return need;
 }
 
-/** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
-export type CutMode = 'all' | 'step' | 'portion';
+/**
+ * The tasks to which an offer is cut: all that fit, the next step of a division, that of a matching, or the portions
+ * that a dry run has found.
+ */
+export type CutMode = 'all' | 'step' | 'match' | 'portion';
+
+/** A step of a matching takes one task, and one more for each so many that its request has got. */
+const SINGLE_MATCHES = 256;
 
 /**
  * A step of a division takes one task, and one more for each so many that still fit. That bounds the work for tiny
@@ -126,6 +132,8 @@ export class TaskCut {
   count = 0;
   /** Whether a step takes all that fits of an allowance, instead of one task. */
   usesAllowances = false;
+  /** The request that takes a step of a matching. */
+  matched: EngineRequest | null = null;
   private readonly left: Float64Array;
   private readonly needed: Float64Array;
 
@@ -163,7 +171,7 @@ export class TaskCut {
     for (let l = 0; l < agentLots.length; l++) {
       const { kind, flags } = agentLots[l]!;
       // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
-      const isCounted = mode === 'step' || (flags & LotFlag.NON_SCALAR) === 0;
+      const isCounted = mode === 'step' || mode === 'match' || (flags & LotFlag.NON_SCALAR) === 0;
       if (needed[kind]! <= 0) lots[l] = 0;
       else if (isCounted && lots[l]! > needed[kind]!) lots[l] = needed[kind]!;
       needed[kind]! -= lots[l]!;
@@ -181,9 +189,9 @@ export class TaskCut {
     let any = false;
     this.count = 0;
     if (requests.length > this.tasks.length) this.tasks = new Float64Array(2 * requests.length);
-    for (const { constraint, entries, wanted, portion, allowance } of requests) {
-      const open = this.usesAllowances ? allowance : wanted;
-      let fitting = mode === 'portion' ? portion : open - portion;
+    for (const request of requests) {
+      const { constraint, entries } = request;
+      let fitting = this.mostTasks(request, mode);
       if (entries.length === 0 || this.isExcluded(constraint, agent) || (mode === 'step' && any)) fitting = 0;
       for (const { kind, amount } of entries) {
         if (!(fitting > 0)) break;
@@ -201,6 +209,13 @@ export class TaskCut {
       }
     }
     return any;
+  }
+
+  private mostTasks(request: EngineRequest, mode: CutMode): number {
+    const { allowance, portion, wanted } = request;
+    if (mode === 'portion') return portion;
+    if (mode !== 'match') return (this.usesAllowances ? allowance : wanted) - portion;
+    return request === this.matched ? Math.min(wanted - portion, 1 + Math.floor(portion / SINGLE_MATCHES)) : 0;
   }
 
   private isExcluded(constraint: number, agent: number): boolean {

@@ -1,8 +1,8 @@
 /**
- * The division of one agent among competing clients. Twin of native/core/division.
+ * A dry run that divides agents among competing clients. Twin of native/core/division.
  *
- * A dry run books one step after the other in the real tables, so that sorters, quota and reservations apply to each.
- * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
+ * It books one step after the other in the real tables, so that sorters, quota and reservations apply to each. It is
+ * then rolled back. What remains is the `portion` of each request, which is granted in one piece on each agent.
  */
 import type { Offering } from './offering.js';
 import type { EngineTables } from './tables.js';
@@ -19,7 +19,6 @@ interface Booking {
 export class Division {
   /** The number of steps that the dry run has booked. */
   steps = 0;
-  private agent = 0;
   /** Counts the calls of `admitAll`, so that `droppedIn` needs no clearing. */
   private serial = 0;
   private readonly droppedIn: number[] = [];
@@ -36,8 +35,7 @@ export class Division {
     this.required = new Float64Array(tables.roles.kinds);
   }
 
-  begin(agent: number): void {
-    this.agent = agent;
+  begin(): void {
     this.steps = 0;
     while (this.droppedIn.length < this.tables.roles.clientCapacity) this.droppedIn.push(0);
   }
@@ -61,13 +59,14 @@ export class Division {
   }
 
   /** Books the shaped offer, which has `tasks` for each request of the client. */
-  book(client: number, offering: Offering, tasks: Float64Array): void {
+  book(agent: number, client: number, offering: Offering, tasks: Float64Array): void {
     const { agents, demands, headroom, roles } = this.tables;
     if (this.steps === 0) this.save();
     const booking = this.hasPortion(client) ? this.bookings.get(client)! : this.addBooking(client);
 
-    offering.settle(this.agent, this.topRoleOf(client));
-    agents.takeInDryRun(this.agent, offering.plain, offering.lots);
+    offering.dropShared(agent);
+    offering.settle(agent, this.topRoleOf(client));
+    agents.takeInDryRun(agent, offering.plain, offering.lots);
     headroom.recount();
     this.addToSorters(client, offering.allocated, 1);
 
@@ -81,7 +80,7 @@ export class Division {
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
   rollBack(): void {
     const { agents, headroom, roles } = this.tables;
-    agents.endDryRun(this.agent, this.free);
+    agents.endDryRun(this.free);
     headroom.required.set(this.required);
     headroom.recount();
 

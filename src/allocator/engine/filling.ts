@@ -6,11 +6,9 @@
  * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
  * last steps back, and continues with smaller ones. The final round allocates single tasks.
  */
-import { drawSalt } from '../../base/mix32.js';
 import { type EngineRequest, needOf } from './demand.js';
 import type { EngineOptions } from './engine.js';
-import { NodeState } from './opcodes.js';
-import { Shuffles } from './shuffle.js';
+import { FirstClient, NO_CLIENT } from './first-client.js';
 import type { Slots } from './slots.js';
 import type { EngineTables } from './tables.js';
 
@@ -38,19 +36,10 @@ interface Member {
   lastTasks: number;
 }
 
-/** The first children of a sorter node, which lead to no further step in this round. */
-interface Skipped {
-  readonly count: number;
-  readonly last: number;
-}
-
-type Tree = 'roles' | 'frameworks';
-
 export class Filling {
   private readonly members = new Map<number, Member>();
   private readonly quotas = new Map<number, Quota>();
-  private readonly skipped = new Map<number, Skipped>();
-  private readonly shuffles = new Shuffles();
+  private readonly first: FirstClient;
   private readonly surplus: Float64Array;
   private readonly amounts: Float64Array;
   private freeSlots = 0;
@@ -61,6 +50,7 @@ export class Filling {
     private readonly options: EngineOptions,
     private readonly slots: Slots,
   ) {
+    this.first = new FirstClient(tables, options, this);
     this.surplus = new Float64Array(options.kinds);
     this.amounts = new Float64Array(options.kinds);
   }
@@ -113,11 +103,11 @@ export class Filling {
   }
 
   private bookRound(step: number): void {
-    this.skipped.clear();
+    this.first.begin();
     for (let n = MAX_STEPS_PER_CLIENT * this.members.size; n > 0; n--) {
       this.salt = (this.salt + 1) | 0;
-      const member = this.options.randomRoles ? this.drawBelow(0, 'roles', 0) : this.firstBelow(0, 'roles');
-      if (member === null || !this.takesStep(member, step)) return;
+      const client = this.first.find(this.salt);
+      if (client === NO_CLIENT || !this.takesStep(this.members.get(client)!, step)) return;
     }
   }
 
@@ -178,48 +168,8 @@ export class Filling {
     return this.tables.demands.of(client).find(({ wanted, allowance }) => wanted > allowance);
   }
 
-  /** The first member below a sorter node that can take a step. */
-  private firstBelow(parent: number, tree: Tree): Member | null {
-    const { forest, ready } = this.tables;
-    const children = forest.children(parent);
-    const count = forest.childCount(parent);
-
-    // A step moves one child. If the last skipped child has kept its place, so have those before it.
-    const skipped = this.skipped.get(parent);
-    const from = skipped !== undefined && children[skipped.count - 1] === skipped.last ? skipped.count : 0;
-
-    for (let i = ready.next(parent, children, from); i < count; i = ready.next(parent, children, i + 1)) {
-      const member = this.firstAt(children[i]!, tree);
-      if (member === null) continue;
-
-      if (i > from) this.skipped.set(parent, { count: i, last: children[i - 1]! });
-      return member;
-    }
-    return null;
-  }
-
-  private drawBelow(root: number, tree: Tree, treeSalt: number): Member | null {
-    const shuffle = this.shuffles.start(this.tables.forest, root, drawSalt(this.salt, 0, treeSalt));
-    for (let node = shuffle.next(); node >= 0; node = shuffle.next()) {
-      const member = this.tables.ready.maySkip(node) ? null : this.firstAt(node, tree);
-      if (member !== null) return member;
-    }
-    return null;
-  }
-
-  private firstAt(node: number, tree: Tree): Member | null {
-    const { forest, roles } = this.tables;
-    if (tree === 'frameworks') {
-      const member = this.members.get(roles.clientAt(node));
-      if (member === undefined) return null;
-      return member.quota.isReached || this.nextRequest(member.client) === undefined ? null : member;
-    }
-    if (forest.state[node] === NodeState.INTERNAL) return this.firstBelow(node, tree);
-
-    const role = roles.roleAt(node);
-    const root = role < 0 ? -1 : roles.frameworkRoot[role]!;
-    if (!forest.isRoot(root)) return null;
-    if (this.options.randomFrameworks) return this.drawBelow(root, 'frameworks', roles.treeSalt[role]!);
-    return this.firstBelow(root, 'frameworks');
+  canStep(client: number): boolean {
+    const member = this.members.get(client);
+    return member !== undefined && !member.quota.isReached && this.nextRequest(client) !== undefined;
   }
 }

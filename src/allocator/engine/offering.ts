@@ -296,6 +296,12 @@ export class Offering {
     return values.make(out, 0, to);
   }
 
+  /** Removes shared lots from the shaped offer. A dry run cannot book them, and no task needs them. */
+  dropShared(agent: number): void {
+    const lots = this.agents.lots(agent);
+    for (let l = 0; l < lots.length; l++) if ((lots[l]!.flags & LotFlag.SHARED) !== 0) this.lots[l] = 0;
+  }
+
   /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
   settle(agent: number, top: number): void {
     const { kinds, allocated, agents, roles } = this;

@@ -129,6 +129,10 @@ export const Op = {
   READ_REFUSAL: 60,
   /** Output: the number of values in the ledger, and the cells that it has for them. Tests find leaks with it. */
   READ_MEMORY: 61,
+  /** The kinds of cpus and of memory, families, then per family: tier, ratio > 0. With fewer than two, none counts. */
+  SET_FAMILIES: 62,
+  /** agent, family. An agent is in the first family until it gets another. */
+  SET_AGENT_FAMILY: 63,
 } as const;
 
 /** The results of `Op.RELEASE`. */

@@ -67,6 +67,13 @@ export class ReadyClients {
     return this.levels[client]! <= this.maxLevel;
   }
 
+  /** The number of grants that a ready client may still get in this cycle. */
+  grantsLeft(client: number): number {
+    const room = this.roles.clientRoom[client]!;
+    if (room < 0) return Infinity;
+    return this.allowsOverdraft ? room + this.roles.clientOverdraft[client]! : room;
+  }
+
   /** Whether a walk may leave out a node. An engine that is not incremental leaves out none. */
   maySkip(node: number): boolean {
     return !this.isReady(this.nodes.groupOf(node)) && this.forest.incremental;

@@ -7,7 +7,7 @@
  */
 import { drawSalt } from '../../base/mix32.js';
 import { Contention } from './contention.js';
-import { type CutMode, TaskCut } from './demand.js';
+import { type CutMode, type EngineRequest, TaskCut } from './demand.js';
 import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import { NO_TASKS } from './grants.js';
@@ -50,10 +50,10 @@ export class Visit {
   /** Whether the last walk of this stage has granted something. The next one is then likely to, and is not checked. */
   private hasGranted = false;
   private readonly shuffles = new Shuffles();
-  protected readonly taskCut: TaskCut;
+  readonly taskCut: TaskCut;
   protected cutMode: CutMode = 'all';
   readonly contention: Contention;
-  private readonly division: Division;
+  readonly division: Division;
 
   constructor(
     protected readonly tables: EngineTables,
@@ -99,14 +99,14 @@ export class Visit {
   }
 
   /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
-  private hasAnythingWanted(): boolean {
+  isWanted(agent: number): boolean {
     const { agents } = this.tables;
-    return agents.hasAnything(this.agent) && (!this.isAllStated || agents.hasAtLeast(this.agent, this.leastNeeded));
+    return agents.hasAnything(agent) && (!this.isAllStated || agents.hasAtLeast(agent, this.leastNeeded));
   }
 
   /** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
   private isWorthOffering(): boolean {
-    if (!this.hasAnythingWanted()) return false;
+    if (!this.isWanted(this.agent)) return false;
     if (!this.options.incremental) return true;
 
     const count = this.tables.roles.minimums.length;
@@ -148,7 +148,7 @@ export class Visit {
   /** The dry run of a division: first the allowances, then single tasks. */
   private divide(): void {
     const { division } = this;
-    division.begin(this.agent);
+    division.begin();
     this.cutMode = 'step';
     if (this.contention.usesAllowances(this.agent)) this.bookSteps(true);
     this.bookSteps(false);
@@ -162,7 +162,7 @@ export class Visit {
     const { division, salt } = this;
     division.admitAll();
     this.taskCut.usesAllowances = usesAllowances;
-    for (let step = division.steps; step === division.steps && this.hasAnythingWanted(); step++) {
+    for (let step = division.steps; step === division.steps && this.isWanted(this.agent); step++) {
       // Random sorters draw a new order for each step.
       this.salt = (salt + step) | 0;
       this.walk();
@@ -185,9 +185,33 @@ export class Visit {
       return false;
     }
 
-    division.book(client, this.offering, this.taskCut.tasks);
+    division.book(this.agent, client, this.offering, this.taskCut.tasks);
     this.anythingLeft = false;
     return true;
+  }
+
+  /** Books a step of a matching, if one fits. `isFirst`: the client has no earlier one on the agent. */
+  booksStep(agent: number, client: number, request: EngineRequest | null, isFirst: boolean): boolean {
+    const role = this.tables.roles.clientRole[client]!;
+    this.agent = agent;
+    this.cutMode = 'match';
+    this.taskCut.matched = request;
+
+    const fits = isFirst
+      ? this.wouldTake(client, this.stage)
+      : this.offering.beginRole(agent, role) && this.shape(role, client, this.stage) && this.fitsDemand(client);
+    if (fits) this.division.book(agent, client, this.offering, this.taskCut.tasks);
+    this.cutMode = 'all';
+    return fits;
+  }
+
+  /** Grants the portions of the client's requests on the agent; if its demand is not divisible, all that it takes. */
+  grantPortions(agent: number, client: number): void {
+    this.agent = agent;
+    this.cutMode = 'portion';
+    this.counters.visits++;
+    if (this.wouldTake(client, this.stage)) this.grant(client);
+    this.cutMode = 'all';
   }
 
   /** Whether a walk over all roles is known to grant nothing. */

@@ -6,6 +6,7 @@ import { MeteError } from '../../base/errors.js';
 import type { AgentSet } from '../engine/agent-set.js';
 import type { EngineDescriptor } from '../engine/descriptors.js';
 import type { AllocationEngine } from '../engine/engine.js';
+import type { EngineFamily } from '../engine/family-table.js';
 import { Op } from '../engine/opcodes.js';
 
 /** An amount for each kind. */
@@ -264,6 +265,15 @@ export class EngineProgram {
   /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
   setMaxHashed(agents: number): void {
     this.write(Op.SET_MAX_HASHED, agents);
+  }
+
+  setFamilies(cpusKind: number, memKind: number, families: readonly EngineFamily[]): void {
+    const operands = families.flatMap(({ tier, ratio }) => [tier, ratio]);
+    this.write(Op.SET_FAMILIES, cpusKind, memKind, families.length, ...operands);
+  }
+
+  setAgentFamily(agent: number, family: number): void {
+    this.write(Op.SET_AGENT_FAMILY, agent, family);
   }
 
   removeClient(client: number): void {

@@ -64,10 +64,11 @@ export function sendAgents(state: AllocatorState, indexes: readonly number[]): v
 }
 
 /** Sends the totals of the cluster if they changed. */
-export function sendTotals({ totals, program, encoding }: AllocatorState): void {
+export function sendTotals({ encoding, families, program, totals }: AllocatorState): void {
   if (!totals.changed) return;
   program.setTotals(encoding.vector(totals.amounts()));
   totals.changed = false;
+  families.isStale = true;
 }
 
 /** The capabilities that an agent requires and a client of the role lacks. */

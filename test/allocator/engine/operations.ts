@@ -142,6 +142,14 @@ function setDemand(world: World, client: WorldClient): void {
   }
 }
 
+/** Sorts the agents into three families. */
+function setFamilies(world: World): void {
+  const { choices } = world;
+  world.write(Op.SET_FAMILIES, choices.below(world.kinds), choices.below(world.kinds), 3);
+  for (let family = 0; family < 3; family++) world.write(choices.one([0, 0, 1]), choices.one([0.5, 1, 2, 4]));
+  for (const agent of world.agents) world.write(Op.SET_AGENT_FAMILY, agent, choices.below(3));
+}
+
 type Table = readonly (readonly [weight: number, operation: Operation])[];
 
 /** Operations that open at most single agents, so that the others stay skipped. */
@@ -184,6 +192,7 @@ const CALM: Table = [
   [2, (world) => world.write(Op.SET_MAX_HASHED, world.choices.below(4) - 1)],
   [2, (world) => world.write(Op.NAME_AGENTS, 0, world.choices.below(2 ** 32))],
   [1, excludeAll],
+  [2, setFamilies],
 ];
 
 const ALL: Table = [

@@ -1,0 +1,267 @@
+/** The steps of a matching, the search for their agents, and their grants. */
+#include "core/matching.h"
+
+#include <algorithm>
+#include <span>
+
+#include "core/inlining.h"
+
+namespace mete {
+
+namespace {
+
+/** `BUSY_LOAD` of src/allocator/agents/families.ts. */
+constexpr double BUSY_LOAD = 0.5;
+
+/** After so many agents without a step, a search finds out where quota and constraints still allow one. */
+constexpr int VAIN_TRIES = 8;
+
+uint64_t keyOf(int client, int agent) {
+  return static_cast<uint64_t>(client) << 32 | static_cast<uint32_t>(agent);
+}
+
+}  // namespace
+
+Matching::Matching(EngineTables& tables, const EngineOptions& options, Visit& visit, Candidates& candidates,
+                   VisitOrder& order)
+    : tables_(tables),
+      options_(options),
+      visit_(visit),
+      candidates_(candidates),
+      lists_(tables.agents, order, visit),
+      first_(tables, options, [this](int client) { return canStep(client); }),
+      reach_(tables) {}
+
+bool Matching::applies() {
+  const FamilyTable& families = tables_.agents.families;
+  if (families.count() < 2 || visit_.contention.waiting.empty()) return false;
+  return isBusy(families.cpusKind) || isBusy(families.memKind);
+}
+
+/** A task that needs more than the whole cluster has is no waiting work. */
+bool Matching::isBusy(int kind) {
+  const SorterForest& forest = tables_.forest;
+  const double total = forest.total(kind);
+  double needed = forest.exists(0) ? forest.allocation(0)[kind] : 0;
+  if (needed >= BUSY_LOAD * total) return total > 0;
+
+  tables_.ready.forEachStated([&](int client) {
+    for (const TaskRequest& request : tables_.demands.of(client)) {
+      for (const TaskEntry& entry : request.entries) {
+        if (entry.kind == kind && entry.amount <= total) needed += request.wanted * entry.amount;
+      }
+    }
+  });
+  return needed >= BUSY_LOAD * total;
+}
+
+METE_NOINLINE void Matching::run(int stage, uint32_t salt, int firstAgent, size_t mostGrants) {
+  begin(stage, firstAgent);
+  bookSteps(salt, mostGrants);
+
+  if (visit_.division.steps > 0) visit_.division.rollBack();
+  visit_.division.end();
+  grantPieces(mostGrants);
+  lists_.end();
+}
+
+void Matching::begin(int stage, int firstAgent) {
+  stage_ = stage;
+  laterPieces_ = 0;
+  hasNarrowed_ = false;
+  pieces_.clear();
+  tasks_.clear();
+  if (!leftPieces_.empty()) leftPieces_ = {};
+  withLower_.assign(tables_.agents.families.list.size(), 0);
+  withHigher_.assign(tables_.agents.families.list.size(), 0);
+
+  for (const int32_t client : searchers_) searches_[client] = {};
+  searchers_.clear();
+  searches_.resize(tables_.roles.clients.size());
+
+  searching_ = 0;
+  for (const int32_t client : visit_.contention.waiting) searching_ += canStep(client) ? 1 : 0;
+
+  visit_.division.begin();
+  first_.begin();
+  lists_.begin(firstAgent);
+}
+
+/** Whether the client takes part, and has not dropped out. */
+bool Matching::canStep(int client) const {
+  const RoleTable& roles = tables_.roles;
+  if (!tables_.ready.has(client) || searches_[client].isOver) return false;
+  return roles.roles[roles.clients[client].role].roleNode >= 0;
+}
+
+void Matching::bookSteps(uint32_t salt, size_t mostGrants) {
+  if (!tables_.forest.exists(0)) return;
+
+  while (searching_ > 0 && laterPieces_ < mostGrants && lists_.isAnyWanted()) {
+    if (stage_ == 1 && !tables_.headroom.requiredAny) return;
+
+    const int client = first_.find(salt + visit_.division.steps);
+    if (client == NO_CLIENT) return;
+
+    Search& search = searchOf(client);
+    search.isOver = !takesStep(search) || !wantsMore(client);
+    if (search.isOver && tables_.demands.isDivisible(client)) searching_--;
+  }
+}
+
+Matching::Search& Matching::searchOf(int client) {
+  Search& search = searches_[client];
+  if (search.client < 0) searchers_.push_back(client);
+  search.client = client;
+  return search;
+}
+
+bool Matching::wantsMore(int client) {
+  if (!tables_.demands.states(client)) return true;
+  return std::ranges::any_of(tables_.demands.of(client),
+                             [](const TaskRequest& request) { return request.wanted > request.portion; });
+}
+
+/** Books the client's next step; false if there is none. */
+bool Matching::takesStep(Search& search) {
+  const RoleTable& roles = tables_.roles;
+  const int role = roles.clients[search.client].role;
+  if (stage_ == 1 && !(roles.roles[role].hasGuarantees && roles.isUnmet(role))) return false;
+
+  vainTries_ = 0;
+  reach_.isEverywhere = true;
+  if (!tables_.demands.isDivisible(search.client)) return takesAgent(search);
+
+  for (const std::span<TaskRequest> requests = tables_.demands.of(search.client); search.request < requests.size();
+       search.request++) {
+    const TaskRequest& request = requests[search.request];
+    if (request.wanted > request.portion && placesTask(search, request)) return true;
+    search.family = NO_FAMILY;
+  }
+  return false;
+}
+
+/** A gang, or a client without stated demand, takes what a visit would give it on the next agent. */
+bool Matching::takesAgent(Search& search) {
+  while (search.pieces < tables_.ready.grantsLeft(search.client) && mayReachAny()) {
+    const int agent = lists_.at(ALL_FAMILIES, search.anyAt++);
+    if (agent == NO_AGENT) return false;
+    if (stepsOn(search, nullptr, agent)) return true;
+  }
+  return false;
+}
+
+bool Matching::placesTask(Search& search, const TaskRequest& request) {
+  const FamilyTable& families = tables_.agents.families;
+  const double ratio = families.ratioOf(request);
+  if (search.family == NO_FAMILY) enterNextFamily(search, ratio);
+
+  while (search.family != NO_FAMILY && mayReachAny()) {
+    const int family = search.family;
+    const bool hasLower = ratio < families.list[family].ratio || withLower_[family] != 0;
+    const bool hasHigher = ratio > families.list[family].ratio || withHigher_[family] != 0;
+
+    if (families.mayFit(family, request) && placesInFamily(search, request, hasLower && hasHigher)) {
+      withLower_[family] = hasLower;
+      withHigher_[family] = hasHigher;
+      return true;
+    }
+    enterNextFamily(search, ratio);
+  }
+  return false;
+}
+
+void Matching::enterNextFamily(Search& search, double ratio) const {
+  search.family = tables_.agents.families.next(ratio, search.family);
+  search.untouchedAt = 0;
+  search.anyAt = 0;
+}
+
+/**
+ * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
+ * complementary tasks fill an agent only together, so these share agents, unless they need ports.
+ */
+bool Matching::placesInFamily(Search& search, const TaskRequest& request, bool areComplementary) {
+  const AgentTable& agents = tables_.agents;
+  const int family = search.family;
+  const bool isLastInFamily = search.last != NO_PIECE && agents.families.of(pieces_[search.last].agent) == family;
+  if (isLastInFamily && stepsOn(search, &request, pieces_[search.last].agent)) return true;
+
+  const auto isScalar = [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] == 0; };
+  const bool sharesAgents = areComplementary && std::ranges::all_of(request.entries, isScalar);
+  while (!sharesAgents && mayReachAny()) {
+    const int agent = lists_.at(family, search.untouchedAt++);
+    if (agent == NO_AGENT) break;
+    if (!agents.isInDryRun(agent) && stepsOn(search, &request, agent)) return true;
+  }
+
+  while (mayReachAny()) {
+    const int agent = lists_.at(family, search.anyAt++);
+    if (agent == NO_AGENT) return false;
+    if (stepsOn(search, &request, agent)) return true;
+  }
+  return false;
+}
+
+/** Books a step of the request (null: of all that the client takes) on the agent, if one fits. */
+bool Matching::stepsOn(Search& search, const TaskRequest* request, int agent) {
+  if (request != nullptr && !tables_.agents.hasRoomFor(agent, *request)) return false;
+  if (!reach_.has(agent) || !visit_.isWanted(agent)) return false;
+
+  const int piece = pieceOn(search, agent);
+  const bool mayStart = piece != NO_PIECE || search.pieces < tables_.ready.grantsLeft(search.client);
+  if (!mayStart || !visit_.booksStep(agent, search.client, request, piece == NO_PIECE)) {
+    noteVainTry(search.client);
+    return false;
+  }
+
+  if (piece != search.last && search.last != NO_PIECE)
+    leftPieces_[keyOf(search.client, pieces_[search.last].agent)] = search.last;
+  search.last = piece == NO_PIECE ? startPiece(search, agent) : piece;
+  lists_.noteStep(agent);
+  if (request != nullptr) tasks_[pieces_[search.last].tasksAt + search.request] += visit_.taskCut.tasks[search.request];
+  return true;
+}
+
+int Matching::pieceOn(const Search& search, int agent) const {
+  if (search.last == NO_PIECE || !tables_.agents.isInDryRun(agent)) return NO_PIECE;
+  if (pieces_[search.last].agent == agent) return search.last;
+
+  const auto found = leftPieces_.find(keyOf(search.client, agent));
+  return found == leftPieces_.end() ? NO_PIECE : found->second;
+}
+
+int Matching::startPiece(Search& search, int agent) {
+  if (search.pieces > 0) laterPieces_++;
+  search.pieces++;
+  pieces_.push_back({search.client, agent, tasks_.size()});
+  tasks_.resize(tasks_.size() + tables_.demands.of(search.client).size());
+  return static_cast<int>(pieces_.size()) - 1;
+}
+
+void Matching::noteVainTry(int client) {
+  if (++vainTries_ != VAIN_TRIES || !options_.incremental) return;
+
+  reach_.clear();
+  reach_.addClient(client, stage_);
+  if (!hasNarrowed_) candidates_.narrow();
+  hasNarrowed_ = true;
+}
+
+void Matching::grantPieces(size_t mostGrants) {
+  DemandTable& demands = tables_.demands;
+  const size_t before = tables_.grants.count();
+  for (const auto& [client, agent, tasksAt] : pieces_) {
+    if (tables_.grants.count() - before >= mostGrants) return;
+
+    const std::span<TaskRequest> requests = demands.of(client);
+    for (size_t r = 0; r < requests.size(); r++) requests[r].portion = tasks_[tasksAt + r];
+    visit_.grantPortions(agent, client);
+    for (TaskRequest& request : requests) request.portion = 0;
+
+    // The rest of a closed agent may now suit a client that has declined the whole.
+    tables_.agents.openAgent(agent);
+  }
+}
+
+}  // namespace mete

@@ -1,0 +1,303 @@
+/**
+ * Matches tasks to the agents that suit them, in a busy cluster with several families
+ * (docs/internals/allocator/families.md). Twin of native/core/matching.
+ *
+ * A visit chooses a client for an agent. The matching goes the other way: DRF chooses a client, and its task gets an
+ * agent of the nearest family with room. A dry run books these steps, and is rolled back. The steps of a client on one
+ * agent are a piece, which is then granted as a whole.
+ */
+import { BUSY_LOAD } from '../agents/families.js';
+import type { Candidates } from './candidates.js';
+import type { EngineRequest } from './demand.js';
+import type { EngineOptions } from './engine.js';
+import { ALL_FAMILIES, FamilyLists, NO_AGENT } from './family-lists.js';
+import { NO_FAMILY } from './family-table.js';
+import { FirstClient, NO_CLIENT } from './first-client.js';
+import { Reach } from './reach.js';
+import type { EngineTables } from './tables.js';
+import type { Visit } from './visit.js';
+import type { VisitOrder } from './visit-order.js';
+
+/** After so many agents without a step, a search finds out where quota and constraints still allow one. */
+const VAIN_TRIES = 8;
+
+interface Piece {
+  readonly client: number;
+  readonly agent: number;
+  /** The tasks of each request, by its position in the demand. */
+  readonly tasks: number[];
+}
+
+/** Where a client looks for its next step. Nothing becomes free in a dry run, so a search never goes back. */
+interface Search {
+  readonly client: number;
+  /** The position of the request in the demand, and the family that it tries. */
+  request: number;
+  family: number;
+  /** The next positions in the family's list: among the agents without steps, and among all. */
+  untouchedAt: number;
+  anyAt: number;
+  /** The client's pieces by agent, and the one of its last step. */
+  readonly pieces: Map<number, Piece>;
+  last: Piece | null;
+  /** Whether the client can take no further step. */
+  isOver: boolean;
+}
+
+export class Matching {
+  private readonly lists: FamilyLists;
+  private readonly first: FirstClient;
+  private readonly reach: Reach;
+  private readonly searches = new Map<number, Search>();
+  private readonly pieces: Piece[] = [];
+  /** The families that have got a task with a lower ratio than theirs, and those with a higher one. */
+  private readonly withLower = new Set<number>();
+  private readonly withHigher = new Set<number>();
+  private stage = 2;
+  /** The clients with divisible demand whose search is not over. */
+  private searching = 0;
+  /** The number of pieces, without the first one of each client. */
+  private laterPieces = 0;
+  private vainTries = 0;
+  private hasNarrowed = false;
+
+  constructor(
+    private readonly tables: EngineTables,
+    private readonly options: EngineOptions,
+    private readonly visit: Visit,
+    private readonly candidates: Candidates,
+    order: VisitOrder,
+  ) {
+    this.lists = new FamilyLists(tables.agents, order, visit);
+    this.first = new FirstClient(tables, options, this);
+    this.reach = new Reach(tables);
+  }
+
+  /** Whether families count in the cycle that begins. */
+  applies(): boolean {
+    const { families } = this.tables.agents;
+    if (families.list.length < 2 || this.visit.contention.waiting.length === 0) return false;
+    return this.isBusy(families.cpusKind) || this.isBusy(families.memKind);
+  }
+
+  /** A task that needs more than the whole cluster has is no waiting work. */
+  private isBusy(kind: number): boolean {
+    const { demands, forest, ready } = this.tables;
+    const total = forest.totals[kind]!;
+    let needed = forest.exists(0) ? forest.allocation[kind]! : 0;
+    if (needed >= BUSY_LOAD * total) return total > 0;
+
+    ready.forEachStated((client) => {
+      for (const { entries, wanted } of demands.of(client)) {
+        for (const entry of entries) if (entry.kind === kind && entry.amount <= total) needed += wanted * entry.amount;
+      }
+    });
+    return needed >= BUSY_LOAD * total;
+  }
+
+  /** Makes at most `mostGrants` grants. REQUIRES: the order has returned `firstAgent`, and no other agent. */
+  run(stage: number, salt: number, firstAgent: number, mostGrants: number): void {
+    const { division } = this.visit;
+    this.begin(stage, firstAgent);
+    this.bookSteps(salt, mostGrants);
+
+    if (division.steps > 0) division.rollBack();
+    division.end();
+    this.grantPieces(mostGrants);
+    this.lists.end();
+  }
+
+  private begin(stage: number, firstAgent: number): void {
+    this.stage = stage;
+    this.laterPieces = 0;
+    this.hasNarrowed = false;
+    this.pieces.length = 0;
+    this.searches.clear();
+    this.withLower.clear();
+    this.withHigher.clear();
+
+    this.searching = 0;
+    for (const client of this.visit.contention.waiting) if (this.canStep(client)) this.searching++;
+
+    this.visit.division.begin();
+    this.first.begin();
+    this.lists.begin(firstAgent);
+  }
+
+  /** Whether the client takes part, and has not dropped out. */
+  canStep(client: number): boolean {
+    const { ready, roles } = this.tables;
+    if (!ready.has(client) || this.searches.get(client)?.isOver === true) return false;
+    return roles.roleNode[roles.clientRole[client]!]! >= 0;
+  }
+
+  private bookSteps(salt: number, mostGrants: number): void {
+    const { demands, forest, headroom } = this.tables;
+    const { division } = this.visit;
+    if (!forest.exists(0)) return;
+
+    while (this.searching > 0 && this.laterPieces < mostGrants && this.lists.isAnyWanted()) {
+      if (this.stage === 1 && !headroom.requiredAny) return;
+
+      const client = this.first.find((salt + division.steps) | 0);
+      if (client === NO_CLIENT) return;
+
+      const search = this.searchOf(client);
+      search.isOver = !this.takesStep(search) || !this.wantsMore(client);
+      if (search.isOver && demands.isDivisible(client)) this.searching--;
+    }
+  }
+
+  private searchOf(client: number): Search {
+    let search = this.searches.get(client);
+    if (search === undefined) {
+      const pieces = new Map<number, Piece>();
+      search = { client, request: 0, family: NO_FAMILY, untouchedAt: 0, anyAt: 0, pieces, last: null, isOver: false };
+      this.searches.set(client, search);
+    }
+    return search;
+  }
+
+  private wantsMore(client: number): boolean {
+    const { demands } = this.tables;
+    return !demands.states(client) || demands.of(client).some(({ wanted, portion }) => wanted > portion);
+  }
+
+  /** Books the client's next step; false if there is none. */
+  private takesStep(search: Search): boolean {
+    const { demands, roles } = this.tables;
+    const { client } = search;
+    const role = roles.clientRole[client]!;
+    if (this.stage === 1 && !(roles.hasGuarantees[role] === 1 && roles.isUnmet(role))) return false;
+
+    this.vainTries = 0;
+    this.reach.isEverywhere = true;
+    if (!demands.isDivisible(client)) return this.takesAgent(search);
+
+    for (const requests = demands.of(client); search.request < requests.length; search.request++) {
+      const request = requests[search.request]!;
+      if (request.wanted > request.portion && this.placesTask(search, request)) return true;
+      search.family = NO_FAMILY;
+    }
+    return false;
+  }
+
+  /** A gang, or a client without stated demand, takes what a visit would give it on the next agent. */
+  private takesAgent(search: Search): boolean {
+    while (search.pieces.size < this.tables.ready.grantsLeft(search.client) && this.mayReachAny()) {
+      const agent = this.lists.at(ALL_FAMILIES, search.anyAt++);
+      if (agent === NO_AGENT) return false;
+      if (this.stepsOn(search, null, agent)) return true;
+    }
+    return false;
+  }
+
+  private placesTask(search: Search, request: EngineRequest): boolean {
+    const { families } = this.tables.agents;
+    const ratio = families.ratioOf(request);
+    if (search.family === NO_FAMILY) this.enterNextFamily(search, ratio);
+
+    while (search.family !== NO_FAMILY && this.mayReachAny()) {
+      const { family } = search;
+      const familyRatio = families.list[family]!.ratio;
+      const hasLower = ratio < familyRatio || this.withLower.has(family);
+      const hasHigher = ratio > familyRatio || this.withHigher.has(family);
+
+      if (families.mayFit(family, request) && this.placesInFamily(search, request, hasLower && hasHigher)) {
+        if (hasLower) this.withLower.add(family);
+        if (hasHigher) this.withHigher.add(family);
+        return true;
+      }
+      this.enterNextFamily(search, ratio);
+    }
+    return false;
+  }
+
+  private enterNextFamily(search: Search, ratio: number): void {
+    search.family = this.tables.agents.families.next(ratio, search.family);
+    search.untouchedAt = 0;
+    search.anyAt = 0;
+  }
+
+  /**
+   * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
+   * complementary tasks fill an agent only together, so these share agents, unless they need ports.
+   */
+  private placesInFamily(search: Search, request: EngineRequest, areComplementary: boolean): boolean {
+    const { agents } = this.tables;
+    const { family, last } = search;
+    const isLastInFamily = last !== null && agents.families.of(last.agent) === family;
+    if (isLastInFamily && this.stepsOn(search, request, last.agent)) return true;
+
+    const sharesAgents = areComplementary && request.entries.every(({ kind }) => agents.isNonScalar[kind] === 0);
+    while (!sharesAgents && this.mayReachAny()) {
+      const agent = this.lists.at(family, search.untouchedAt++);
+      if (agent === NO_AGENT) break;
+      if (!agents.isInDryRun(agent) && this.stepsOn(search, request, agent)) return true;
+    }
+
+    while (this.mayReachAny()) {
+      const agent = this.lists.at(family, search.anyAt++);
+      if (agent === NO_AGENT) return false;
+      if (this.stepsOn(search, request, agent)) return true;
+    }
+    return false;
+  }
+
+  private mayReachAny(): boolean {
+    return this.reach.isEverywhere || this.reach.agents.size > 0;
+  }
+
+  /** Books a step of the request (null: of all that the client takes) on the agent, if one fits. */
+  private stepsOn(search: Search, request: EngineRequest | null, agent: number): boolean {
+    const { agents, ready } = this.tables;
+    const { client, pieces } = search;
+    if (request !== null && !agents.hasRoomFor(agent, request)) return false;
+    if (!this.reach.has(agent) || !this.visit.isWanted(agent)) return false;
+
+    const piece = search.last?.agent === agent ? search.last : pieces.get(agent);
+    const mayStart = piece !== undefined || pieces.size < ready.grantsLeft(client);
+    if (!mayStart || !this.visit.booksStep(agent, client, request, piece === undefined)) {
+      this.noteVainTry(client);
+      return false;
+    }
+
+    search.last = piece ?? this.startPiece(search, agent);
+    this.lists.noteStep(agent);
+    if (request !== null) search.last.tasks[search.request]! += this.visit.taskCut.tasks[search.request]!;
+    return true;
+  }
+
+  private startPiece({ client, pieces }: Search, agent: number): Piece {
+    const piece = { client, agent, tasks: this.tables.demands.of(client).map(() => 0) };
+    if (pieces.size > 0) this.laterPieces++;
+    pieces.set(agent, piece);
+    this.pieces.push(piece);
+    return piece;
+  }
+
+  private noteVainTry(client: number): void {
+    if (++this.vainTries !== VAIN_TRIES || !this.options.incremental) return;
+
+    this.reach.clear();
+    this.reach.addClient(client, this.stage);
+    if (!this.hasNarrowed) this.candidates.narrow();
+    this.hasNarrowed = true;
+  }
+
+  private grantPieces(mostGrants: number): void {
+    const { agents, demands, grants } = this.tables;
+    const end = grants.count + mostGrants;
+    for (const { client, agent, tasks } of this.pieces) {
+      if (grants.count >= end) return;
+
+      const requests = demands.of(client);
+      for (let r = 0; r < requests.length; r++) requests[r]!.portion = tasks[r]!;
+      this.visit.grantPortions(agent, client);
+      for (const request of requests) request.portion = 0;
+
+      // The rest of a closed agent may now suit a client that has declined the whole.
+      agents.openAgent(agent);
+    }
+  }
+}

@@ -1,0 +1,88 @@
+/** Tells the engine the families of its agents. That reads all agents, so it waits until a demand is stated. */
+import type { Resources } from '../../resources/resources.js';
+import { type AgentSize, Families } from '../agents/families.js';
+import type { EngineFamily } from '../engine/family-table.js';
+import type { AllocatorState } from '../state.js';
+import type { EngineProgram } from './program.js';
+
+/** A task tries all families of a tier before those of the next one. */
+const Tier = { USUAL: 0, RARE_AND_LARGE: 1, WITH_GPUS: 2 } as const;
+
+/** The agents that have the same total. */
+interface EqualAgents {
+  readonly size: AgentSize;
+  readonly indexes: number[];
+}
+
+export class SentFamilies {
+  /** Whether the engine has ever had a demand to serve. */
+  areNeeded = false;
+  /** Whether agents have come, gone or changed since the engine got the families. */
+  isStale = true;
+  /** The engine that has the families, and the number that it has for each agent. */
+  private program: EngineProgram | null = null;
+  private readonly sent = new Map<number, number>();
+
+  send(state: AllocatorState): void {
+    if (!this.areNeeded || !this.isStale) return;
+
+    const { encoding, program } = state;
+    if (program !== this.program) this.sent.clear();
+    this.program = program;
+    this.isStale = false;
+
+    const groups = groupByTotal(state);
+    const families = new Families(new Map(groups.map(({ size, indexes }) => [size, indexes.length])));
+    const cpusKind = encoding.kindIfKnown('cpus');
+    const memKind = encoding.kindIfKnown('mem');
+    if (families.ratios.length < 2 || cpusKind === undefined || memKind === undefined) {
+      program.setFamilies(0, 0, []);
+      return;
+    }
+
+    // The engine gets a family for each tier in which it has agents. These are numbered by tier, then by ratio.
+    const count = families.ratios.length;
+    const keys = groups.map(({ size }) => tierOf(families, size) * count + families.familyOf(size));
+    const usedKeys = [...new Set(keys)].sort((a, b) => a - b);
+    const list = usedKeys.map((key): EngineFamily => {
+      return { tier: Math.floor(key / count), ratio: families.ratios[key % count]! };
+    });
+
+    program.setFamilies(cpusKind, memKind, list);
+    groups.forEach(({ indexes }, at) => this.assign(program, indexes, usedKeys.indexOf(keys[at]!)));
+  }
+
+  private assign(program: EngineProgram, indexes: readonly number[], family: number): void {
+    for (const index of indexes) {
+      if ((this.sent.get(index) ?? 0) === family) continue;
+
+      program.setAgentFamily(index, family);
+      this.sent.set(index, family);
+    }
+  }
+}
+
+function tierOf(families: Families, size: AgentSize): number {
+  if (size.hasGpus) return Tier.WITH_GPUS;
+  return families.isRareAndLarge(size) ? Tier.RARE_AND_LARGE : Tier.USUAL;
+}
+
+function groupByTotal({ agents }: AllocatorState): EqualAgents[] {
+  const groups = new Map<Resources, EqualAgents>();
+  for (const index of agents.indexes()) {
+    const { total } = agents.profiles[index]!;
+    let group = groups.get(total);
+    if (group === undefined) {
+      group = { size: sizeOf(total), indexes: [] };
+      groups.set(total, group);
+    }
+    group.indexes.push(index);
+  }
+  return [...groups.values()];
+}
+
+/** Revocable resources do not count: no stated demand gets them. */
+function sizeOf(total: Resources): AgentSize {
+  const firm = total.nonRevocable();
+  return { cpus: firm.get('cpus'), mem: firm.get('mem'), hasGpus: total.get('gpus') > 0 };
+}
