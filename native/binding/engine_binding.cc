@@ -47,13 +47,16 @@ napi_value copyAll(const Call& call, const Buffer<T>& buffer, std::span<const T>
   return call.result(static_cast<double>(list.size()));
 }
 
-/** apply(ops: Float64Array, length): returns the length of the output, which replaces the program if it fits. */
-napi_value apply(const Call& call, Slot& slot) {
-  const Buffer<double> ops = call.doubles(0);
-  const double length = call.number(1, "length");
+void applyProgram(Slot& slot, const Buffer<double>& ops, double length) {
   const bool fits = length >= 0 && length <= static_cast<double>(ops.length);
   slot.program.assign(ops.data, ops.data + (fits ? static_cast<size_t>(length) : 0));
   slot.engine->apply(slot.program.data(), ops.length, length);
+}
+
+/** apply(ops: Float64Array, length): returns the length of the output, which replaces the program if it fits. */
+napi_value apply(const Call& call, Slot& slot) {
+  const Buffer<double> ops = call.doubles(0);
+  applyProgram(slot, ops, call.number(1, "length"));
 
   const std::span<const double> output = slot.engine->output();
   if (output.size() <= ops.length) copyTo(ops, output.data(), output.size());
@@ -65,23 +68,26 @@ void copyGrants(const Buffer<int32_t>& buffer, const GrantList& list) {
 }
 
 /**
- * cycle(run, allAgents, grants: Int32Array, output: Float64Array): returns the number of grants, or -1 - number if they
- * do not fit.
+ * cycle(run, allAgents, grants: Int32Array, ops: Float64Array, length): applies a program first, which the output
+ * replaces. Returns the number of grants, or -1 - number if they or the output do not fit.
  */
 napi_value cycle(const Call& call, Slot& slot) {
   const double run = call.number(0, "run");
   const bool allAgents = call.boolean(1, "allAgents");
+  const Buffer<double> ops = call.doubles(3);
+  const double length = call.number(4, "length");
+  if (length != 0) applyProgram(slot, ops, length);
+
   const GrantList& list = slot.engine->cycle(run, allAgents);
   const double count = static_cast<double>(list.count());
   if (list.count() == 0) return call.result(count);
 
   const Buffer<int32_t> grants = call.integers(2);
-  const Buffer<double> numbers = call.doubles(3);
   const std::span<const double> output = slot.engine->output();
-  if (list.count() * GRANT_STRIDE > grants.length || output.size() > numbers.length) return call.result(-1 - count);
+  if (list.count() * GRANT_STRIDE > grants.length || output.size() > ops.length) return call.result(-1 - count);
 
   copyGrants(grants, list);
-  copyTo(numbers, output.data(), output.size());
+  copyTo(ops, output.data(), output.size());
   return call.result(count);
 }
 

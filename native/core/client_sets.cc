@@ -56,6 +56,7 @@ METE_NOINLINE void ClientSets::grow(Set& set, uint32_t client) {
   } else {
     set.start = free.back();
     free.pop_back();
+    if (!free.empty()) prefetch(&words_[free.back()]);
     std::fill_n(words_.data() + set.start, set.room, 0U);
   }
   for (const uint32_t member : members_) insert(set, member);

@@ -32,14 +32,26 @@ class GrantList {
   GrantList(ValueStore& values, Output& output) : values_(values), output_(output) {}
 
   std::vector<Grant> records;
+  /** The values by `Grant::value`. The list has a reference, since most are given back before the next cycle. */
+  std::vector<Value> granted;
 
   size_t count() const { return records.size(); }
 
   void clear() {
     earlier_ += static_cast<double>(count());
     records.clear();
-    valueCount_ = 0;
     output_.clear();
+
+    for (size_t at = 0; at < granted.size(); at++) {
+      prefetchAfter(at);
+      values_.drop(granted[at]);
+    }
+    granted.clear();
+  }
+
+  /** Fetches a later value, for a caller that reads them in order. */
+  void prefetchAfter(size_t at) const {
+    if (at + VALUES_AHEAD < granted.size()) values_.prefetchHead(granted[at + VALUES_AHEAD]);
   }
 
   /** `tasks` has the number of tasks for each request that the client has stated. */
@@ -51,17 +63,20 @@ class GrantList {
     }
 
     if (tasks.empty()) values_.setMark(value, earlier_ + static_cast<double>(count()));
-    records.push_back({client, agent, valueCount_++, static_cast<int32_t>(output_.numbers.size())});
+    records.push_back(
+        {client, agent, static_cast<int32_t>(granted.size()), static_cast<int32_t>(output_.numbers.size())});
+    granted.push_back(values_.keep(value));
 
     output_.pushValue(value);
     output_.push(static_cast<double>(tasks.size()));
-    for (const double granted : tasks) output_.push(granted);
+    for (const double count : tasks) output_.push(count);
   }
 
  private:
+  static constexpr size_t VALUES_AHEAD = 16;
+
   ValueStore& values_;
   Output& output_;
-  int32_t valueCount_ = 0;
   /** The grants of earlier cycles. A value's mark is the number, counted over all cycles, of the grant that wrote it.
    */
   double earlier_ = 0;

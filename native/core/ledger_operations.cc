@@ -77,6 +77,13 @@ METE_FLATTEN void stageValue(Operands& p) {
   p.returns.stageValue(p.value());
 }
 
+METE_FLATTEN void stageGranted(Operands& p) {
+  const GrantList& grants = p.tables.grants;
+  const size_t number = p.smallInteger(0, static_cast<int>(grants.granted.size()));
+  grants.prefetchAfter(number);
+  p.returns.stageValue(p.tables.values.keep(grants.granted[number]));
+}
+
 METE_FLATTEN void stageReturn(Operands& p) {
   const int client = p.client();
   const int agent = p.agent();
@@ -213,6 +220,7 @@ constexpr Operation LEDGER_OPERATIONS[] = {
     {Op::DROP_UNCLAIMED, dropUnclaimed},
     {Op::WITHHOLD, withhold},
     {Op::STAGE_VALUE, stageValue},
+    {Op::STAGE_GRANTED, stageGranted},
     {Op::STAGE_RETURN, stageReturn},
     {Op::STAGE_USE, stageUse},
     {Op::RELEASE, releaseStaged},

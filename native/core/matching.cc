@@ -16,6 +16,11 @@ constexpr double BUSY_LOAD = 0.5;
 /** After so many agents without a step, a search finds out where quota and constraints still allow one. */
 constexpr int VAIN_TRIES = 8;
 
+/** Bits for a task's ratio beside that of a family. */
+constexpr int LOWER_SIDE = 1;
+constexpr int HIGHER_SIDE = 2;
+constexpr int BOTH_SIDES = LOWER_SIDE | HIGHER_SIDE;
+
 uint64_t keyOf(int client, int agent) {
   return static_cast<uint64_t>(client) << 32 | static_cast<uint32_t>(agent);
 }
@@ -72,8 +77,7 @@ void Matching::begin(int stage, int firstAgent) {
   pieces_.clear();
   tasks_.clear();
   if (!leftPieces_.empty()) leftPieces_ = {};
-  withLower_.assign(tables_.agents.families.list.size(), 0);
-  withHigher_.assign(tables_.agents.families.list.size(), 0);
+  sides_.assign(tables_.agents.families.list.size(), 0);
 
   for (const int32_t client : searchers_) searches_[client] = {};
   searchers_.clear();
@@ -158,12 +162,12 @@ bool Matching::placesTask(Search& search, const TaskRequest& request) {
 
   while (search.family != NO_FAMILY && mayReachAny()) {
     const int family = search.family;
-    const bool hasLower = ratio < families.list[family].ratio || withLower_[family] != 0;
-    const bool hasHigher = ratio > families.list[family].ratio || withHigher_[family] != 0;
+    const double familyRatio = families.list[family].ratio;
+    const int side = ratio < familyRatio ? LOWER_SIDE : ratio > familyRatio ? HIGHER_SIDE : 0;
+    const int sides = sides_[family] | side;
 
-    if (families.mayFit(family, request) && placesInFamily(search, request, hasLower && hasHigher)) {
-      withLower_[family] = hasLower;
-      withHigher_[family] = hasHigher;
+    if (families.mayFit(family, request) && placesInFamily(search, request, sides == BOTH_SIDES)) {
+      sides_[family] = sides;
       return true;
     }
     enterNextFamily(search, ratio);

@@ -94,9 +94,8 @@ class Matching {
   std::vector<double> tasks_;
   /** The pieces that their client has left, by client and agent. */
   std::unordered_map<uint64_t, int> leftPieces_;
-  /** For each family, whether it has got a task with a lower ratio than its own, and one with a higher. */
-  std::vector<uint8_t> withLower_;
-  std::vector<uint8_t> withHigher_;
+  /** For each family, the sides of its ratio on which its tasks have been. */
+  std::vector<int> sides_;
   int stage_ = 2;
   /** The clients with divisible demand whose search is not over. */
   size_t searching_ = 0;

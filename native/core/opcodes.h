@@ -65,8 +65,9 @@ struct Op {
     READ_MEMORY = 61,
     SET_FAMILIES = 62,
     SET_AGENT_FAMILY = 63,
+    STAGE_GRANTED = 64,
     /** One more than the last code. */
-    END = 64,
+    END = 65,
   };
 };
 

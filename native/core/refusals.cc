@@ -3,6 +3,13 @@
 
 namespace mete {
 
+namespace {
+
+/** Free numbers are scattered, so each is fetched so many uses before its own. */
+constexpr size_t NUMBERS_AHEAD = 2;
+
+}  // namespace
+
 int RefusalTable::addFilter(int client, int agent, Value value) {
   int32_t* entry = entryFor(agent, value);
   entry[CLIENT_BITS] |= bitOf(client);
@@ -43,6 +50,8 @@ int RefusalTable::takeNumber(int agent) {
 
   const int refusal = freeNumbers_.back();
   freeNumbers_.pop_back();
+  if (freeNumbers_.size() >= NUMBERS_AHEAD) prefetchNumber(freeNumbers_[freeNumbers_.size() - NUMBERS_AHEAD]);
+
   agents_[refusal] = agent;
   return refusal;
 }

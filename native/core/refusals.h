@@ -59,6 +59,9 @@ class RefusalTable {
   void prefetchNewestClients(int agent) const {
     if (count(agent) > 0) clients_.prefetchBlock(number(agent, count(agent) - 1));
   }
+  void prefetchNewestMember(int agent, int client) const {
+    if (count(agent) > 0) clients_.prefetchMember(number(agent, count(agent) - 1), client);
+  }
 
   /** The steps that fetch what the end of a filter needs. Any numbers are allowed. */
   void prefetchNumber(int refusal) const {

@@ -70,6 +70,10 @@ void Returns::prefetchValues(const Return& one) const {
   if (one.isDeclined) tables_.refusals.prefetchNewest(one.agent);
 }
 
+void Returns::prefetchClients(const Return& one) const {
+  if (one.isDeclined) tables_.refusals.prefetchNewestMember(one.agent, one.client);
+}
+
 /** Returns are on scattered agents: without this, each would wait for memory several times. */
 void Returns::prefetchAhead(size_t at) const {
   const size_t end = returns_.size();
@@ -95,6 +99,7 @@ size_t Returns::subtractAll() {
 void Returns::releaseAll() {
   for (size_t at = 0; at < returns_.size(); at++) {
     if (returns_.size() > CACHED_RETURNS) prefetchAhead(at);
+    if (at + 1 < returns_.size()) prefetchClients(returns_[at + 1]);
     tables_.output.push(release(returns_[at]));
   }
   tables_.ledger.finishReleases();

@@ -54,6 +54,7 @@ class Returns {
   void prefetchLists(const Return& one) const;
   void prefetchEntries(const Return& one) const;
   void prefetchValues(const Return& one) const;
+  void prefetchClients(const Return& one) const;
   void prefetchAhead(size_t at) const;
   size_t subtractAll();
   void releaseAll();

@@ -59,9 +59,8 @@ export class Crowd {
       program.setRoom(ASKING, ROOM);
     }
     if (kind !== '8 grants') program.nameAgent(FREE_AGENT);
-    program.flush();
 
-    const count = engine.cycle(++this.run, kind === '8 grants');
+    const count = program.cycle(++this.run, kind === '8 grants');
     program.stageValue(PACKED_WHOLE, 0);
     for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
       program.stageReturn(engine.grants[at + GrantField.CLIENT]!, engine.grants[at + GrantField.AGENT]!, 0, false);

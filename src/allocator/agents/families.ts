@@ -61,7 +61,7 @@ export class Families {
   constructor(agents: ReadonlyMap<AgentSize, number>) {
     const ratios = Float64Array.from(agents.keys(), ratioOf).sort();
     for (let first = 0; first < ratios.length;) {
-      const last = lastOfFamily(ratios, first);
+      const last = this.lastOfFamily(ratios, first);
       this.ratios.push(Math.sqrt(ratios[first]! * ratios[last]!));
       this.highestRatios.push(ratios[last]!);
       first = last + 1;
@@ -81,26 +81,26 @@ export class Families {
   isRareAndLarge({ cpus, mem, hasGpus }: AgentSize): boolean {
     return !hasGpus && (cpus > this.usual.cpus || mem > this.usual.mem);
   }
-}
 
-/**
- * The position of the last ratio in the family that starts at `first`. A family ends at the widest gap that its bounds
- * allow, so machines of one model, which differ by a few MB, stay together.
- */
-function lastOfFamily(ratios: Float64Array, first: number): number {
-  const lowest = ratios[first]!;
-  let last = first;
-  let widestGap = 0;
+  /**
+   * The position of the last ratio in the family that starts at `first`. A family ends at the widest gap that its bounds
+   * allow, so machines of one model, which differ by a few MB, stay together.
+   */
+  private lastOfFamily(ratios: Float64Array, first: number): number {
+    const lowest = ratios[first]!;
+    let last = first;
+    let widestGap = 0;
 
-  for (let at = first; at < ratios.length && ratios[at]! <= lowest * WIDEST_FAMILY; at++) {
-    const next = ratios[at + 1] ?? Infinity;
-    const gap = next / ratios[at]!;
-    if (next < lowest * NARROWEST_FAMILY || gap <= widestGap) continue;
+    for (let at = first; at < ratios.length && ratios[at]! <= lowest * WIDEST_FAMILY; at++) {
+      const next = ratios[at + 1] ?? Infinity;
+      const gap = next / ratios[at]!;
+      if (next < lowest * NARROWEST_FAMILY || gap <= widestGap) continue;
 
-    last = at;
-    widestGap = gap;
+      last = at;
+      widestGap = gap;
+    }
+    return last;
   }
-  return last;
 }
 
 /** The largest amount of a resource that remains when the rare agents with the most of it are left out. */

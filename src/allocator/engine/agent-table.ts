@@ -90,7 +90,10 @@ export class AgentTable {
   readonly ranks = Array.from({ length: GROUPS }, () => new AgentRanks());
   readonly families: FamilyTable;
   /** The agents on which a dry run has booked steps, and the amounts that it has left of their lots. */
-  private readonly inDryRun = new Map<number, number[]>();
+  private readonly inDryRun: number[] = [];
+  private readonly dryRunLots: number[] = [];
+  /** For each of these agents, 1 + the position of its first lot there; 0 for all others. */
+  private dryRunAt = new Int32Array(0);
   /** The lots of one agent, and those that the list has had before. */
   private readonly unpacked: EngineLot[] = [];
   private readonly spareLots: EngineLot[] = [];
@@ -137,6 +140,7 @@ export class AgentTable {
     this.indivisible = grown(Uint8Array, this.indivisible, size);
     this.hasScalarLots = grown(Uint8Array, this.hasScalarLots, size);
     this.taken = grown(Uint8Array, this.taken, size);
+    this.dryRunAt = grown(Int32Array, this.dryRunAt, size);
   }
 
   setAgent(agent: number, ordinal: number, offerable: number, bars: number): void {
@@ -275,7 +279,8 @@ export class AgentTable {
       }
     }
 
-    if (this.inDryRun.size > 0) this.inDryRun.get(agent)?.forEach((amount, l) => (unpacked[l]!.amount = amount));
+    const first = this.dryRunAt[agent]! - 1;
+    for (let l = 0; first >= 0 && l < unpacked.length; l++) unpacked[l]!.amount = this.dryRunLots[first + l]!;
   }
 
   /**
@@ -292,12 +297,15 @@ export class AgentTable {
     }
 
     const lots = this.lots(agent);
-    const left = this.inDryRun.get(agent) ?? [];
-    this.inDryRun.set(agent, left);
+    if (!this.isInDryRun(agent)) {
+      this.inDryRun.push(agent);
+      this.dryRunAt[agent] = 1 + this.dryRunLots.length;
+    }
+
     for (let l = 0; l < lots.length; l++) {
       const lot = lots[l]!;
       lot.amount -= lotAmounts[l]!;
-      left[l] = lot.amount;
+      this.dryRunLots[this.dryRunAt[agent]! - 1 + l] = lot.amount;
       this.free[lot.kind]![agent]! -= lotAmounts[l]!;
       if (isQuotaLot(lot)) this.headroom[lot.kind]! -= lotAmounts[l]!;
       if (lot.amount > 0) isAnyLeft = true;
@@ -306,16 +314,18 @@ export class AgentTable {
   }
 
   isInDryRun(agent: number): boolean {
-    return this.inDryRun.has(agent);
+    return this.dryRunAt[agent]! > 0;
   }
 
   /** Undoes a dry run; `headroom` is that before it. */
   endDryRun(headroom: Float64Array): void {
-    for (const agent of this.inDryRun.keys()) {
+    while (this.inDryRun.length > 0) {
+      const agent = this.inDryRun.pop()!;
       this.taken[agent] = 0;
+      this.dryRunAt[agent] = 0;
       this.readAmounts(agent);
     }
-    this.inDryRun.clear();
+    while (this.dryRunLots.length > 0) this.dryRunLots.pop();
     this.headroom.set(headroom);
   }
 

@@ -99,10 +99,11 @@ export interface AllocationEngine {
   apply(length: number): void;
   /**
    * Runs one allocation cycle numbered `run` over all agents, or over those named since the last cycle.
-   * Returns the number of grants; `grants` and `amounts` are valid until the next call. Throws a RangeError unless
-   * `run` is a natural number.
+   * It first applies a program of this `length`, which saves a small cycle one call of the addon. Returns the number of
+   * grants; `grants` and `amounts` are valid until `ops` is written, or the next call. Throws a RangeError unless `run`
+   * is a natural number.
    */
-  cycle(run: number, allAgents: boolean): number;
+  cycle(run: number, allAgents: boolean, length?: number): number;
   /**
    * Writes the active leaves below `root` in sorted order into `out`; returns their number. Throws a RangeError if
    * there is no such node or `out` is too short.

@@ -63,8 +63,8 @@ export class FamilyLists {
     const { agents, all } = this;
     if (this.isComplete && all.length * WORTH_RENEWING > agents.all.size) agents.renewFamilyBounds();
 
-    for (const agent of all) this.byFamily[agents.families.of(agent)]!.length = 0;
-    all.length = 0;
+    // Setting the lengths would release the storage of the lists.
+    while (all.length > 0) this.byFamily[agents.families.of(all.pop()!)]!.pop();
   }
 
   private extend(): boolean {

@@ -15,7 +15,8 @@ export const NO_TASKS: GrantedTasks = { tasks: new Float64Array(0), count: 0 };
 export class GrantList {
   records = new Int32Array(256 * GRANT_STRIDE);
   count = 0;
-  private valueCount = 0;
+  /** The values by `GrantField.VALUE`. The list has a reference, since most are given back before the next cycle. */
+  readonly granted: number[] = [];
   /** The grants of earlier cycles. A value's mark is the number, counted over all cycles, of the grant that wrote it. */
   private earlier = 0;
 
@@ -27,7 +28,7 @@ export class GrantList {
   clear(): void {
     this.earlier += this.count;
     this.count = 0;
-    this.valueCount = 0;
+    while (this.granted.length > 0) this.values.drop(this.granted.pop()!);
     this.output.clear();
   }
 
@@ -45,7 +46,7 @@ export class GrantList {
       records[at + GrantField.VALUE] = records[equalGrant * GRANT_STRIDE + GrantField.VALUE]!;
       records[at + GrantField.OFFSET] = records[equalGrant * GRANT_STRIDE + GrantField.OFFSET]!;
     } else {
-      records[at + GrantField.VALUE] = this.valueCount++;
+      records[at + GrantField.VALUE] = this.granted.push(values.keep(value)) - 1;
       records[at + GrantField.OFFSET] = output.length;
       if (count === 0) values.setMark(value, this.earlier + this.count);
 

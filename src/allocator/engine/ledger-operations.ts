@@ -66,6 +66,11 @@ function stageValue(p: Operands): void {
   p.returns.stageValue(p.value());
 }
 
+function stageGranted(p: Operands): void {
+  const { granted } = p.tables.grants;
+  p.returns.stageValue(p.tables.values.keep(granted[p.integer(0, granted.length)]!));
+}
+
 function stageReturn(p: Operands): void {
   const client = p.client();
   const agent = p.agent();
@@ -187,6 +192,7 @@ export const LEDGER_OPERATIONS: Handlers = [
   [Op.DROP_UNCLAIMED, dropUnclaimed],
   [Op.WITHHOLD, withhold],
   [Op.STAGE_VALUE, stageValue],
+  [Op.STAGE_GRANTED, stageGranted],
   [Op.STAGE_RETURN, stageReturn],
   [Op.STAGE_USE, stageUse],
   [Op.RELEASE, release],

@@ -21,6 +21,12 @@ import type { VisitOrder } from './visit-order.js';
 /** After so many agents without a step, a search finds out where quota and constraints still allow one. */
 const VAIN_TRIES = 8;
 
+/** Bits for a task's ratio beside that of a family. */
+const Side = { LOWER: 1, HIGHER: 2, BOTH: 3 } as const;
+
+/** The exclusive upper bound of the numbers of agents. */
+const AGENTS = 2 ** 24;
+
 interface Piece {
   readonly client: number;
   readonly agent: number;
@@ -37,8 +43,8 @@ interface Search {
   /** The next positions in the family's list: among the agents without steps, and among all. */
   untouchedAt: number;
   anyAt: number;
-  /** The client's pieces by agent, and the one of its last step. */
-  readonly pieces: Map<number, Piece>;
+  /** The number of the client's pieces, and the one of its last step. */
+  pieces: number;
   last: Piece | null;
   /** Whether the client can take no further step. */
   isOver: boolean;
@@ -48,11 +54,14 @@ export class Matching {
   private readonly lists: FamilyLists;
   private readonly first: FirstClient;
   private readonly reach: Reach;
-  private readonly searches = new Map<number, Search>();
+  /** By client, and the clients whose search has begun. */
+  private readonly searches: (Search | null)[] = [];
+  private readonly searchers: number[] = [];
   private readonly pieces: Piece[] = [];
-  /** The families that have got a task with a lower ratio than theirs, and those with a higher one. */
-  private readonly withLower = new Set<number>();
-  private readonly withHigher = new Set<number>();
+  /** The pieces that their client has left, by client and agent. */
+  private readonly leftPieces = new Map<number, Piece>();
+  /** For each family, the sides of its ratio on which its tasks have been. */
+  private readonly sides: number[] = [];
   private stage = 2;
   /** The clients with divisible demand whose search is not over. */
   private searching = 0;
@@ -111,10 +120,12 @@ export class Matching {
     this.stage = stage;
     this.laterPieces = 0;
     this.hasNarrowed = false;
-    this.pieces.length = 0;
-    this.searches.clear();
-    this.withLower.clear();
-    this.withHigher.clear();
+    while (this.pieces.length > 0) this.pieces.pop();
+    if (this.leftPieces.size > 0) this.leftPieces.clear();
+    for (let family = 0; family < this.tables.agents.families.list.length; family++) this.sides[family] = 0;
+
+    while (this.searchers.length > 0) this.searches[this.searchers.pop()!] = null;
+    while (this.searches.length < this.tables.roles.clientCapacity) this.searches.push(null);
 
     this.searching = 0;
     for (const client of this.visit.contention.waiting) if (this.canStep(client)) this.searching++;
@@ -127,7 +138,7 @@ export class Matching {
   /** Whether the client takes part, and has not dropped out. */
   canStep(client: number): boolean {
     const { ready, roles } = this.tables;
-    if (!ready.has(client) || this.searches.get(client)?.isOver === true) return false;
+    if (!ready.has(client) || this.searches[client]?.isOver === true) return false;
     return roles.roleNode[roles.clientRole[client]!]! >= 0;
   }
 
@@ -149,12 +160,21 @@ export class Matching {
   }
 
   private searchOf(client: number): Search {
-    let search = this.searches.get(client);
-    if (search === undefined) {
-      const pieces = new Map<number, Piece>();
-      search = { client, request: 0, family: NO_FAMILY, untouchedAt: 0, anyAt: 0, pieces, last: null, isOver: false };
-      this.searches.set(client, search);
-    }
+    const begun = this.searches[client];
+    if (begun) return begun;
+
+    const search = {
+      client,
+      request: 0,
+      family: NO_FAMILY,
+      untouchedAt: 0,
+      anyAt: 0,
+      pieces: 0,
+      last: null,
+      isOver: false,
+    };
+    this.searches[client] = search;
+    this.searchers.push(client);
     return search;
   }
 
@@ -184,7 +204,7 @@ export class Matching {
 
   /** A gang, or a client without stated demand, takes what a visit would give it on the next agent. */
   private takesAgent(search: Search): boolean {
-    while (search.pieces.size < this.tables.ready.grantsLeft(search.client) && this.mayReachAny()) {
+    while (search.pieces < this.tables.ready.grantsLeft(search.client) && this.mayReachAny()) {
       const agent = this.lists.at(ALL_FAMILIES, search.anyAt++);
       if (agent === NO_AGENT) return false;
       if (this.stepsOn(search, null, agent)) return true;
@@ -200,12 +220,11 @@ export class Matching {
     while (search.family !== NO_FAMILY && this.mayReachAny()) {
       const { family } = search;
       const familyRatio = families.list[family]!.ratio;
-      const hasLower = ratio < familyRatio || this.withLower.has(family);
-      const hasHigher = ratio > familyRatio || this.withHigher.has(family);
+      const side = ratio < familyRatio ? Side.LOWER : ratio > familyRatio ? Side.HIGHER : 0;
+      const sides = this.sides[family]! | side;
 
-      if (families.mayFit(family, request) && this.placesInFamily(search, request, hasLower && hasHigher)) {
-        if (hasLower) this.withLower.add(family);
-        if (hasHigher) this.withHigher.add(family);
+      if (families.mayFit(family, request) && this.placesInFamily(search, request, sides === Side.BOTH)) {
+        this.sides[family] = sides;
         return true;
       }
       this.enterNextFamily(search, ratio);
@@ -251,27 +270,29 @@ export class Matching {
   /** Books a step of the request (null: of all that the client takes) on the agent, if one fits. */
   private stepsOn(search: Search, request: EngineRequest | null, agent: number): boolean {
     const { agents, ready } = this.tables;
-    const { client, pieces } = search;
+    const { client, last } = search;
     if (request !== null && !agents.hasRoomFor(agent, request)) return false;
     if (!this.reach.has(agent) || !this.visit.isWanted(agent)) return false;
 
-    const piece = search.last?.agent === agent ? search.last : pieces.get(agent);
-    const mayStart = piece !== undefined || pieces.size < ready.grantsLeft(client);
+    const piece = last?.agent === agent ? last : this.leftPieces.get(client * AGENTS + agent);
+    const mayStart = piece !== undefined || search.pieces < ready.grantsLeft(client);
     if (!mayStart || !this.visit.booksStep(agent, client, request, piece === undefined)) {
       this.noteVainTry(client);
       return false;
     }
 
+    if (last !== null && piece !== last) this.leftPieces.set(client * AGENTS + last.agent, last);
     search.last = piece ?? this.startPiece(search, agent);
     this.lists.noteStep(agent);
     if (request !== null) search.last.tasks[search.request]! += this.visit.taskCut.tasks[search.request]!;
     return true;
   }
 
-  private startPiece({ client, pieces }: Search, agent: number): Piece {
+  private startPiece(search: Search, agent: number): Piece {
+    const { client } = search;
     const piece = { client, agent, tasks: this.tables.demands.of(client).map(() => 0) };
-    if (pieces.size > 0) this.laterPieces++;
-    pieces.set(agent, piece);
+    if (search.pieces > 0) this.laterPieces++;
+    search.pieces++;
     this.pieces.push(piece);
     return piece;
   }

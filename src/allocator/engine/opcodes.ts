@@ -133,6 +133,8 @@ export const Op = {
   SET_FAMILIES: 62,
   /** agent, family. An agent is in the first family until it gets another. */
   SET_AGENT_FAMILY: 63,
+  /** The number of a value in the grants of the last cycle: as STAGE_VALUE, without a copy of its lots. */
+  STAGE_GRANTED: 64,
 } as const;
 
 /** The results of `Op.RELEASE`. */

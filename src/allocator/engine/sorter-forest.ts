@@ -24,6 +24,19 @@ const COPIED_AT_ONCE = 32;
 /** Maximum depth of a tree, since walks are recursive. */
 export const MAX_DEPTH = 1024;
 
+/** Up to so many children, a loop moves them faster than a call of `copyWithin`. */
+const SHORT_MOVE = 32;
+
+/** Moves a child to another position, and those between by one. */
+function move(order: Int32Array, from: number, to: number): void {
+  const node = order[from]!;
+  const step = to > from ? 1 : -1;
+  if (Math.abs(to - from) <= SHORT_MOVE) for (let at = from; at !== to; at += step) order[at] = order[at + step]!;
+  else if (to > from) order.copyWithin(from, from + 1, to + 1);
+  else order.copyWithin(to + 1, to, from);
+  order[to] = node;
+}
+
 export class SorterForest {
   readonly kinds: number;
   readonly incremental: boolean;
@@ -323,13 +336,10 @@ export class SorterForest {
       // A node often becomes the last one: when equal frameworks are offered equal agents in turn.
       const isLast = this.before(order[length - 1]!, node);
       const to = isLast ? length - 1 : this.lowerBound(order, from + 1, length, node) - 1;
-      order.copyWithin(from, from + 1, to + 1);
-      order[to] = node;
+      move(order, from, to);
     } else {
       if (from === 0 || this.before(order[from - 1]!, node)) return;
-      const to = this.lowerBound(order, 0, from, node);
-      order.copyWithin(to + 1, to, from);
-      order[to] = node;
+      move(order, from, this.lowerBound(order, 0, from, node));
     }
   }
 

@@ -90,8 +90,9 @@ export class TypeScriptEngine implements AllocationEngine {
     this.interpreter.apply(this.ops, length);
   }
 
-  cycle(run: number, allAgents: boolean): number {
+  cycle(run: number, allAgents: boolean, length = 0): number {
     this.mustBeOpen();
+    if (length !== 0) this.apply(length);
     if (!Number.isSafeInteger(run) || run < 0) throw new RangeError(`run ${run} is not a natural number`);
     this.cycleOfTables.start(run, allAgents);
     return this.tables.grants.count;

@@ -142,8 +142,7 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
   for (let at = 0; at < waiting.agents.length; at++) {
     demands.forEach((requests, client) => program.setDemand(client, requests));
     program.nameAgent(at);
-    program.flush();
-    program.engine.cycle(run + 1, false);
+    program.cycle(run + 1, false);
   }
 }
 

@@ -67,8 +67,11 @@ export interface NativeAddon extends Partial<FileCalls> {
 export interface NativeFunctions {
   /** Runs a program, and returns the length of its output. The output replaces the program in `ops` if it fits. */
   readonly apply: (ops: Float64Array, length: number) => number;
-  /** Runs a cycle and copies its grants into the buffers; returns their number, or -1 - number if they do not fit. */
-  readonly cycle: (run: number, allAgents: boolean, grants: Int32Array, amounts: Float64Array) => number;
+  /**
+   * Applies a program, runs a cycle, and copies its grants into the buffers. Returns their number, or -1 - number if they
+   * do not fit.
+   */
+  readonly cycle: (run: number, allAgents: boolean, grants: Int32Array, ops: Float64Array, length: number) => number;
   /** Copies the grants of the last cycle again, and returns their number. */
   readonly fetchGrants: (grants: Int32Array) => number;
   /** Copies the output of the last cycle or program again, and returns its length. */

@@ -39,9 +39,9 @@ export class NativeEngine implements AllocationEngine {
     if (outputLength > this.ops.length) this.fetchOutput();
   }
 
-  cycle(run: number, allAgents: boolean): number {
-    const count = this.native.cycle(run, allAgents, this.grants, this.output);
-    this.amounts = this.output;
+  cycle(run: number, allAgents: boolean, length = 0): number {
+    const count = this.native.cycle(run, allAgents, this.grants, this.ops, length);
+    this.amounts = this.ops;
     return count >= 0 ? count : this.fetchMore(-1 - count);
   }
 

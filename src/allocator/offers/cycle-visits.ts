@@ -30,9 +30,8 @@ export class CycleVisits implements SteeredCycle {
     const isAll = agents === null || (agents.size === state.agents.size && !allowsOverdraft);
     if (!isAll) program.nameAgents(agents);
     if (allowsOverdraft) program.allowOverdraft();
-    program.flush();
 
-    const grants = program.engine.cycle(state.run, isAll);
+    const grants = program.cycle(state.run, isAll);
     takeGrants(state, grants, this.offers);
 
     this.isCut ||= grants >= offersPerRun;

@@ -17,7 +17,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
 
   const { agents, clients, ledger, scheduler } = state;
   const { grants, amounts } = state.program.engine;
-  const values = OfferedValue.ofCycle(ledger, count);
+  const values = OfferedValue.ofCycle(ledger, state.run, count);
   const mayReachGang = new Set<Client>();
   const laterRows: RowsByAgent = new Map();
   const firstRow = offers.count;

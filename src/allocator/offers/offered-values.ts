@@ -11,6 +11,8 @@ const FEW_VALUES = 8;
 interface PackedValues {
   readonly numbers: Float64Array;
   readonly codec: ValueCodec;
+  /** The number of the cycle. The engine has its values, too, until the next one. */
+  readonly run: number;
 }
 
 /** The resources of one offer, or of several equal ones. */
@@ -23,20 +25,22 @@ export class OfferedValue {
     private unpacked: Resources | null,
     readonly packed: PackedValues | null,
     readonly offset: number,
+    /** Its `GrantField.VALUE`, if it is packed. */
+    readonly number: number,
   ) {}
 
   static of(resources: Resources): OfferedValue {
-    return new OfferedValue(resources, null, 0);
+    return new OfferedValue(resources, null, 0, 0);
   }
 
   /** The values of the engine's last cycle, which made `count` grants, by `GrantField.VALUE`. */
-  static ofCycle({ codec, program }: EngineLedger, count: number): OfferedValue[] {
+  static ofCycle({ codec, program }: EngineLedger, run: number, count: number): OfferedValue[] {
     const { grants, amounts } = program.engine;
     const offsets = offsetsOf(grants, count);
     if (offsets.length <= FEW_VALUES) return offsets.map((offset) => OfferedValue.of(codec.unpack(amounts, offset)));
 
-    const packed = { numbers: amounts.slice(0, valueEnd(amounts, offsets.at(-1)!)), codec };
-    return offsets.map((offset) => new OfferedValue(null, packed, offset));
+    const packed = { numbers: amounts.slice(0, valueEnd(amounts, offsets.at(-1)!)), codec, run };
+    return offsets.map((offset, number) => new OfferedValue(null, packed, offset, number));
   }
 
   get resources(): Resources {

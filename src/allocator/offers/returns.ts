@@ -160,15 +160,15 @@ export class Returns {
   stageOffered(value: OfferedValue): number {
     if (value.stagedIn === this.serial) return value.stagedAt;
 
+    const { ledger, program, run } = this.state;
+    const { packed } = value;
     value.stagedIn = this.serial;
-    if (value.packed?.codec === this.state.ledger.codec) {
-      this.state.program.stageValue(value.packed.numbers, value.offset);
-      this.lastValue = null;
-      value.stagedAt = this.valueCount++;
-    } else {
-      value.stagedAt = this.stage(value.resources);
-    }
-    return value.stagedAt;
+    if (packed?.codec !== ledger.codec) return (value.stagedAt = this.stage(value.resources));
+
+    if (packed.run === run) program.stageGranted(value.number);
+    else program.stageValue(packed.numbers, value.offset);
+    this.lastValue = null;
+    return (value.stagedAt = this.valueCount++);
   }
 
   /** Drops the batch. Returns why it would have been refused so far, if it would. */

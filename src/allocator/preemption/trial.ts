@@ -83,10 +83,9 @@ function offersOnFork(
   const granted = new Map<AgentRecord, Resources>();
   try {
     program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)]);
-    program.flush();
-    const count = program.engine.cycle(1, true);
+    const count = program.cycle(1, true);
     const { grants } = program.engine;
-    const values = OfferedValue.ofCycle(ledger, count);
+    const values = OfferedValue.ofCycle(ledger, 1, count);
     for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
       const agent = agents[grants[at + GrantField.AGENT]!]!;
       const part = values[grants[at + GrantField.VALUE]!]!.resources;

@@ -69,6 +69,13 @@ export class EngineProgram {
     this.engine.apply(length);
   }
 
+  /** Sends everything written so far, and runs a cycle. Returns the number of its grants. */
+  cycle(run: number, allAgents: boolean): number {
+    const length = this.at;
+    this.at = 0;
+    return this.engine.cycle(run, allAgents, length);
+  }
+
   private write(code: number, ...operands: number[]): void {
     const ops = this.begin(1 + operands.length);
     ops[this.at++] = code;
@@ -363,6 +370,12 @@ export class EngineProgram {
     const ops = this.beginWithValue(1, numbers, from);
     ops[this.at] = Op.STAGE_VALUE;
     this.at += 2 + (numbers[from]! | 0);
+  }
+
+  stageGranted(value: number): void {
+    const ops = this.begin(2);
+    ops[this.at++] = Op.STAGE_GRANTED;
+    ops[this.at++] = value;
   }
 
   stageReturn(client: number, agent: number, value: number, isDeclined: boolean): void {

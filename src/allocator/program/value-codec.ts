@@ -2,6 +2,7 @@
  * Converts between `Resources` and the packed form that engines use: a length, then lots (engine/packed-lots.ts). A
  * codec only ever learns numbers, so it can unpack what its engine has written at any later time.
  */
+import { mix32 } from '../../base/mix32.js';
 import { type Lot, makeLot, scalarLot } from '../../resources/lot.js';
 import { NO_RANGES } from '../../resources/ranges.js';
 import { Resources } from '../../resources/resources.js';
@@ -11,6 +12,9 @@ import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
 import type { DescriptorNumbers, NumberedDescriptor } from './descriptor-numbers.js';
 import { Numbering } from './numbering.js';
 
+/** The slots for the lots that were unpacked lately. */
+const RECENT_LOTS = 16_384;
+
 export class ValueCodec {
   private readonly items = new Numbering();
   private packed = new Float64Array(64);
@@ -18,8 +22,8 @@ export class ValueCodec {
   private packedValue: Resources | null = null;
   /** The descriptor that the last value had at each position. The next value usually has the same. */
   private readonly usual: NumberedDescriptor[] = [];
-  /** The lot that was last unpacked, by descriptor. Values in a row often have the same ports or disk. */
-  private readonly lastLots: (Lot | undefined)[] = [];
+  /** Lots by a hash of their descriptor and amount. Most recur, and each new one burdens the garbage collector. */
+  private readonly recentLots = new Array<Lot | undefined>(RECENT_LOTS);
 
   constructor(
     readonly descriptors: DescriptorNumbers,
@@ -117,10 +121,11 @@ export class ValueCodec {
 
   private lotAt(numbers: Float64Array, at: number): Lot {
     const number = numbers[at]! | 0;
-    const last = this.lastLots[number];
-    return last !== undefined && isPacked(last, numbers, at)
-      ? last
-      : (this.lastLots[number] = this.unpackLot(numbers, at));
+    const slot = mix32(number ^ (numbers[at + 1]! << 4)) & (RECENT_LOTS - 1);
+    const recent = this.recentLots[slot];
+    if (recent !== undefined && isPacked(recent, this.descriptors.list[number]!, numbers, at)) return recent;
+
+    return (this.recentLots[slot] = this.unpackLot(numbers, at));
   }
 
   private unpackLot(numbers: Float64Array, lot: number): Lot {
@@ -153,10 +158,13 @@ export class ValueCodec {
   }
 }
 
-/** Whether a packed lot of the same descriptor has the amount or the ranges of this one. Never for a set. */
-function isPacked({ descriptor, amountMilli, copies, ranges }: Lot, numbers: Float64Array, at: number): boolean {
+/** Whether the packed lot at this position, which has this descriptor, equals the lot. Never for a set. */
+function isPacked(lot: Lot, { descriptor, sizeMilli }: NumberedDescriptor, numbers: Float64Array, at: number): boolean {
+  if (lot.descriptor !== descriptor) return false;
+
+  const { amountMilli, copies, ranges } = lot;
   const amount = numbers[at + 1]!;
-  if (amount > 0) return amount === (descriptor.divisible ? amountMilli : copies);
+  if (amount > 0) return sizeMilli === 0 ? amountMilli === amount : amountMilli === sizeMilli && copies === amount;
   if (ranges.length !== -amount) return false;
 
   for (let i = 0; i < ranges.length; i++) if (ranges[i] !== numbers[at + LOT_HEAD + i]) return false;

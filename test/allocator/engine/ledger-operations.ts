@@ -54,6 +54,16 @@ export function refill(world: World, agent: number): void {
   world.setTotals([agent]);
 }
 
+/** Gives a grant of the last cycle back, which its client may no longer hold. */
+export function releaseGrant(world: World): void {
+  const known = world.grants.filter(({ client, agent }) => world.clients.has(client) && world.agents.has(agent));
+  if (known.length === 0) return;
+
+  const { client, agent, value } = world.choices.one(known);
+  world.write(Op.STAGE_GRANTED, value, Op.STAGE_RETURN, client, agent, 0, 0);
+  world.ask(Op.RELEASE, 0);
+}
+
 /** Stages returns of the holdings on some agents, and releases or checks them. A few are not held, or misfit. */
 export function release(world: World): void {
   const { choices } = world;

@@ -7,6 +7,7 @@ import {
   readClient,
   refill,
   release,
+  releaseGrant,
   valueOn,
   withhold,
 } from './ledger-operations.js';
@@ -157,6 +158,7 @@ const CALM: Table = [
   [3, onRole((world, role) => world.write(Op.CONSUME, role.id, ...signed(world, 6)))],
   [5, onClient(hold)],
   [14, withAgents(release)],
+  [4, releaseGrant],
   [4, withAgents(onClient(addHolding))],
   [2, onClient((world, client) => world.ask(Op.RELEASE_CLIENT, client.id))],
   [6, onAgent(refill)],

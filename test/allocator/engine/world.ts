@@ -2,7 +2,7 @@
  * A model of the engine's state: existing nodes, roles, clients, agents, descriptors and filters, so that random
  * operations are valid. It does not model allocation: it records its steps, and asks an engine that plays them.
  */
-import type { EngineOptions } from '../../../src/allocator/engine/engine.js';
+import { type EngineOptions, GRANT_STRIDE } from '../../../src/allocator/engine/engine.js';
 import { LotFlag, NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
 import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
 import { definePlain, packed } from './packed.js';
@@ -86,6 +86,8 @@ export class World {
   readonly roles = new Map<number, WorldRole>();
   readonly clients = new Map<number, WorldClient>();
   readonly agents = new Set<number>();
+  /** Those of the last cycle. */
+  grants: { client: number; agent: number; value: number }[] = [];
   readonly filters: WorldFilter[] = [];
   readonly roleRoot: WorldNode;
   minimums = 0;
@@ -124,7 +126,11 @@ export class World {
   cycle(all: boolean): void {
     this.flush();
     this.steps.push({ kind: 'cycle', run: ++this.run, all });
-    this.engine.cycle(this.run, all);
+    const count = this.engine.cycle(this.run, all);
+    this.grants = Array.from({ length: count }, (_, at) => {
+      const [client, agent, value] = this.engine.grants.subarray(at * GRANT_STRIDE);
+      return { client, agent, value };
+    });
   }
 
   /** Mostly small round numbers, so that ties and exact fits are frequent. */

@@ -150,6 +150,9 @@ class Books {
     const { program } = this;
     for (const agent of AGENTS) program.removeAgent(agent);
     program.flush();
+
+    // An engine keeps the values of its grants until the next cycle.
+    program.engine.cycle(0, true);
     assert.equal(outputOf(program.engine, [Op.READ_MEMORY])[0], 0);
     program.engine.close();
   }

@@ -78,6 +78,9 @@ onEngines('when tasks, filters and agents have ended, no value remains', (factor
   churn.rounds(20);
   churn.end(100);
   for (const id of allocator.list().frameworks) allocator.removeFramework(id);
+
+  // An engine keeps the values of its grants until the next cycle.
+  allocator.allocate(allocator.clockMs);
   assert.ok(churn.memory().values <= 1 + AGENTS, 'the total, and what is free on each agent');
 
   for (const id of allocator.list().agents) allocator.removeAgent(id);
@@ -90,5 +93,6 @@ onEngines('agents that leave in use free their holdings and filters', (factory) 
   churn.rounds(20);
   allocator.allocateRows(allocator.clockMs);
   for (const id of allocator.list().agents) allocator.removeAgent(id);
+  allocator.allocate(allocator.clockMs);
   assert.equal(churn.memory().values, 0);
 });

@@ -102,7 +102,7 @@ test('wrong types are TypeErrors, wrong numbers and sizes RangeErrors', { skip }
   assert.throws(() => call(engine.apply, ops, '2'), { name: 'TypeError', message: 'length must be a number' });
   assert.throws(() => engine.apply(ops, 9), { name: 'RangeError', message: /^program length 9 is not within/ });
   assert.throws(() => call(engine.cycle, 1, 1, null, null), { message: 'allAgents must be a boolean' });
-  assert.throws(() => engine.cycle(-1, true, new Int32Array(4), ops), { name: 'RangeError' });
+  assert.throws(() => engine.cycle(-1, true, new Int32Array(4), ops, 0), { name: 'RangeError' });
   assert.throws(() => engine.sort(7, new Int32Array(4)), { name: 'RangeError', message: 'node 7 does not exist' });
   assert.throws(() => create(1e9), { name: 'RangeError', message: '1000000000 kinds are not within 0 and 1024' });
   assert.throws(() => call(addon().createEngine), { name: 'TypeError', message: 'kinds must be a number' });
@@ -140,7 +140,7 @@ test('buffers that are too small stay unchanged, and the grants can be fetched l
   fill(engine, 10);
   const grants = new Int32Array(40);
   const amounts = new Float64Array(60);
-  assert.equal(engine.cycle(1, true, grants.subarray(1), amounts), -11);
+  assert.equal(engine.cycle(1, true, grants.subarray(1), amounts, 0), -11);
   assert.throws(() => engine.fetchGrants(grants.subarray(1)), { message: 'there is room for 39 numbers, not for 40' });
   assert.throws(() => engine.fetchOutput(amounts.subarray(1)), { message: 'there is room for 59 numbers, not for 60' });
   assert.throws(() => engine.fetchOutput(detached(new Float64Array(60))), { name: 'RangeError' });
@@ -262,7 +262,7 @@ test('two copies of the addon can be loaded', { skip }, () => {
     assert.notEqual(copy.createEngine, addon().createEngine);
     for (const engine of [create(2, copy), create(2, addon())]) {
       fill(engine, 2);
-      assert.equal(engine.cycle(1, true, new Int32Array(8), new Float64Array(12)), 2);
+      assert.equal(engine.cycle(1, true, new Int32Array(8), new Float64Array(12), 0), 2);
     }
   } finally {
     rmSync(folder, { recursive: true });
@@ -281,7 +281,7 @@ const WORKER = `
     for (let n = 0; n < 200; n++) {
       for (let k = 0; k < 20; k++) ops[k] = (n * 31 + k * 17 + i) % 63;
       try { engine.apply(ops, 20); } catch (error) { if (!(error instanceof RangeError)) throw error; }
-      sum += engine.cycle(n, true, new Int32Array(64), new Float64Array(64));
+      sum += engine.cycle(n, true, new Int32Array(64), new Float64Array(64), 0);
     }
     if (i === 5) parentPort.postMessage('busy');
   }
@@ -316,6 +316,6 @@ test('each worker has its own engines, which are freed at its exit', { skip }, a
     work(path, 1e9, false, true),
   ]);
   assert.ok(first.includes('done') && second.includes('done') && third.includes('busy'));
-  assert.equal(here.cycle(1, true, new Int32Array(8), new Float64Array(12)), 2);
+  assert.equal(here.cycle(1, true, new Int32Array(8), new Float64Array(12), 0), 2);
   here.close();
 });
