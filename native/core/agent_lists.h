@@ -65,20 +65,26 @@ class AgentLists {
   struct List {
     int32_t block = 0;
     int32_t count = 0;
+    /** The entries that fit into the block; 0: there is none. */
+    int32_t room = 0;
   };
 
-  /** Sets the number of entries. The list moves if it needs a block of another size. */
+  /**
+   * Sets the number of entries. The list moves to another block if it outgrows its own, or fills less than a quarter of
+   * it. So a list that gains and loses an entry in each round stays where it is.
+   */
   void resize(int agent, int count) {
     const List before = lists_[agent];
     lists_[agent].count = count;
-    if (before.count > 0 && count > 0 && sizeClassOf(before.count) == sizeClassOf(count)) return;
+    if (count <= before.room && count >= before.room / 4) return;
 
     const int32_t to = count == 0 ? 0 : pool_.take(count * WIDTH);
     const int kept = count < before.count ? count : before.count;
     if (kept > 0) std::memcpy(pool_.cells() + to, pool_.cells() + before.block, kept * ENTRY_BYTES);
 
-    if (before.count > 0) pool_.giveBack(before.block, before.count * WIDTH);
+    if (before.room > 0) pool_.giveBack(before.block, before.room * WIDTH);
     lists_[agent].block = to;
+    lists_[agent].room = count == 0 ? 0 : 1 << sizeClassOf(count);
   }
 
   AlignedVector<List> lists_;

@@ -8,6 +8,13 @@
 
 namespace mete {
 
+namespace {
+
+/** Shifting so few nodes is cheaper than sliding the window, which must be moved back from time to time. */
+constexpr size_t SHORT_WAY = 16;
+
+}  // namespace
+
 /** Shifts the nodes at [begin, end) by `by` places. */
 void SiblingOrder::shift(size_t begin, size_t end, ptrdiff_t by) {
   if (begin == end) return;
@@ -39,7 +46,7 @@ void SiblingOrder::erase(size_t at) {
 METE_NOINLINE void SiblingOrder::move(size_t from, size_t to) {
   const int32_t node = slots_[begin_ + from];
   const size_t between = from < to ? to - from : from - to;
-  if (between <= size_ / 2) {
+  if (between <= std::max(size_ / 2, SHORT_WAY)) {
     if (from < to) {
       shift(from + 1, to + 1, -1);
     } else {

@@ -13,6 +13,9 @@ namespace mete {
 
 namespace {
 
+/** So few siblings are compared one by one, not by a binary search. */
+constexpr size_t FEW_SIBLINGS = 4;
+
 /** Orders of up to SMALL nodes use insertion sort, up to MEDIUM std::sort, larger ones radix sort. */
 constexpr size_t SMALL = 16;
 constexpr size_t MEDIUM = 128;
@@ -162,13 +165,17 @@ METE_NOINLINE size_t SorterForest::lowerBound(const SiblingOrder& order, size_t 
   // A binary search without branches, since the comparisons are unpredictable.
   const Key key = keys_[node];
   size_t count = high - low;
-  while (count > 0) {
+  while (count > FEW_SIBLINGS) {
     const size_t half = count / 2;
     const bool isBefore = precedes(order[low + half], keys_[order[low + half]], node, key);
     low = isBefore ? low + half + 1 : low;
     count = isBefore ? count - half - 1 : half;
   }
-  return low;
+
+  // The last comparisons do not wait for each other.
+  size_t earlier = 0;
+  for (size_t at = low; at < low + count; at++) earlier += precedes(order[at], keys_[order[at]], node, key) ? 1 : 0;
+  return low + earlier;
 }
 
 size_t SorterForest::placeOf(const SiblingOrder& order, int node) const {

@@ -288,6 +288,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
     checkId('agentId', agentId);
     checkText('role', role);
     checkResources('resources', resources);
+    if (this.returns.defer(frameworkId, agentId, role, resources, filters)) return;
+
     recoverResources(this.returns, { frameworkId, agentId, role, resources }, filters, isUnused);
   }
 

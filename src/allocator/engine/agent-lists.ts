@@ -6,8 +6,10 @@ import { BlockPool, sizeClassOf } from './block-pool.js';
 import { grown } from './grown.js';
 
 /** The fields of a list: its block, and its number of entries. */
-const LIST = 2;
+const LIST = 3;
 const COUNT = 1;
+/** The entries that fit into the block; 0: there is none. */
+const ROOM = 2;
 
 export class AgentLists {
   private lists = new Int32Array(0);
@@ -60,19 +62,24 @@ export class AgentLists {
     this.resize(agent, last);
   }
 
-  /** Sets the number of entries. The list moves if it needs a block of another size. */
+  /**
+   * Sets the number of entries. The list moves to another block if it outgrows its own, or fills less than a quarter of
+   * it. So a list that gains and loses an entry in each round stays where it is.
+   */
   private resize(agent: number, count: number): void {
     const { lists, pool, width } = this;
     const before = this.count(agent);
+    const room = lists[agent * LIST + ROOM]!;
     lists[agent * LIST + COUNT] = count;
-    if (before > 0 && count > 0 && sizeClassOf(before) === sizeClassOf(count)) return;
+    if (count <= room && count >= room >> 2) return;
 
     const from = lists[agent * LIST]!;
     const to = count === 0 ? 0 : pool.take(count * width);
     const { cells } = pool;
     for (let at = 0, end = Math.min(before, count) * width; at < end; at++) cells[to + at] = cells[from + at]!;
 
-    if (before > 0) pool.giveBack(from, before * width);
+    if (room > 0) pool.giveBack(from, room * width);
     lists[agent * LIST] = to;
+    lists[agent * LIST + ROOM] = count === 0 ? 0 : 1 << sizeClassOf(count);
   }
 }

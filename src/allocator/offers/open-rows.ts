@@ -3,7 +3,7 @@
  * A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
  * share one call.
  */
-import type { ReturnedOffer } from '../model.js';
+import type { Resources } from '../../resources/resources.js';
 import type { AllocatorState } from '../state.js';
 import { OfferColumns } from './offer-rows.js';
 
@@ -22,13 +22,13 @@ export class OpenRows {
   }
 
   /** The open row that contains a return, if its client is active and states no demand; otherwise -1. */
-  find({ frameworkId, agentId, role, resources, planned }: ReturnedOffer): number {
+  find(frameworkId: string, agentId: string, role: string, resources: Resources): number {
     const { offers, state } = this;
     const row = this.rowOn(agentId);
     const client = row < 0 ? null : offers.clients[row]!;
     if (client === null || !state.ledger.isUnchangedSinceGrant(offers.agents[row]!)) return -1;
     if (!state.clients.hasNames(client.index, frameworkId, role)) return -1;
-    if (state.clients.takesAll[client.index] === 0 || planned !== undefined) return -1;
+    if (state.clients.takesAll[client.index] === 0) return -1;
 
     return offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
   }
@@ -38,9 +38,11 @@ export class OpenRows {
     // `===` would read the string to learn its type, and miss the cache.
     if (next < offers.count && Object.is(offers.agentIds[next], agentId)) return this.next++;
 
-    const { agents } = this.state;
+    const { agents, ledger } = this.state;
     const agent = agents.indexOf(agentId);
-    const row = agent < 0 ? offers.count : agents.firstOffer[agent]!;
+    if (agent < 0 || !ledger.isUnchangedSinceGrant(agent)) return -1;
+
+    const row = agents.firstOffer[agent]!;
     if (row >= offers.count || offers.agents[row] !== agent) return -1;
 
     this.next = row + 1;

@@ -23,8 +23,6 @@ export function recoverResources(
   filters: Filters | null,
   isUnused: boolean,
 ): void {
-  if (returns.defer(returned, filters)) return;
-
   returns.begin(filters);
   if (!returns.add(0, returned, isUnused) || returns.finish() !== null) throw notHeld(returned);
 }
@@ -38,8 +36,9 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
       const offer = offers[at]!;
       if (!isOffer(offer)) checkOffer(`offers[${at}]`, offer);
 
-      const row = returns.openRows.find(offer);
-      if (row >= 0) returns.addOpen(at, row, offer.resources);
+      const { frameworkId, agentId, role, resources, planned } = offer;
+      const row = planned === undefined ? returns.openRows.find(frameworkId, agentId, role, resources) : -1;
+      if (row >= 0) returns.addOpen(at, row, resources);
       else if (!returns.add(at, offer, true)) throw notHeld(offer);
     }
   };

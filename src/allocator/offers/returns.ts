@@ -61,15 +61,15 @@ export class Returns {
   }
 
   /** Accepts a return for a later release, if it cannot fail. */
-  defer(returned: ReturnedOffer, filters: Filters | null): boolean {
-    const row = this.openRows.find(returned);
+  defer(frameworkId: string, agentId: string, role: string, resources: Resources, filters: Filters | null): boolean {
+    const row = this.openRows.find(frameworkId, agentId, role, resources);
     if (row < 0) return false;
 
     const fits = this.isDeferred && this.count < MAX_DEFERRED;
     if (!fits || this.deadlineMs !== filterDeadlineMs(this.state, filters)) this.begin(filters);
     this.isDeferred = true;
 
-    this.addOpen(0, row, returned.resources);
+    this.addOpen(0, row, resources);
     this.state.ledger.noteChange(this.openRows.offers.agents[row]!);
     return true;
   }
