@@ -13,9 +13,9 @@ function readNode(state: AllocatorState, node: number): Float64Array {
   const { program } = state;
   sendTotals(state);
   program.flush();
-  const row = new Float64Array(2 + program.engine.kinds);
-  program.engine.readNode(node, row);
-  return row;
+  const nodeValues = new Float64Array(2 + program.engine.kinds);
+  program.engine.readNode(node, nodeValues);
+  return nodeValues;
 }
 
 /** Scalar thousandths of one kind that a role (itself, not its subroles) has offered or allocated. */
@@ -53,8 +53,8 @@ function resourceMetrics(state: AllocatorState, metrics: Record<string, number>)
 function shareMetrics(state: AllocatorState, metrics: Record<string, number>): void {
   if (state.settings.roleSorter === 'random') return;
   for (const role of state.roles.values()) {
-    const row = readNode(state, state.roleSorter.leafOf(role.name).id);
-    metrics[`${PREFIX}/roles/${role.name}/shares/dominant`] = row[0]!;
+    const nodeValues = readNode(state, state.roleSorter.leafOf(role.name).id);
+    metrics[`${PREFIX}/roles/${role.name}/shares/dominant`] = nodeValues[0]!;
     if (state.usage === null) continue;
     metrics[`${PREFIX}/roles/${role.name}/shares/usage`] = state.usage.roles.get(role.name)?.usage ?? 0;
   }

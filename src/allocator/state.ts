@@ -169,22 +169,22 @@ export interface MinimumTable {
   readonly numbers: Map<string, number>;
 }
 
-/** Rows of excluded agents by engine number; a free number has no row. */
+/** Masks of excluded agents by engine number; a free number has no mask. */
 export interface ConstraintTable {
   readonly ids: Ids;
-  readonly rows: (((agent: AgentRecord) => boolean) | undefined)[];
+  readonly masks: (((agent: AgentRecord) => boolean) | undefined)[];
   /** Those of offer constraints, with the JSON of the constraints that were sent. */
   readonly numbers: Map<Client, { readonly number: number; readonly source: string }>;
-  /** Those of requests; requests with equal constraints share a row. */
+  /** Those of requests; requests with equal constraints share a mask. */
   readonly shared: Map<string, { readonly number: number; readonly users: Set<RequestRecord> }>;
-  /** The row of each request, by its key in `shared`. */
+  /** The mask of each request, by its key in `shared`. */
   readonly keys: Map<RequestRecord, string>;
-  /** The keys of rows in `shared` without a request, oldest first. */
+  /** The keys of masks in `shared` without a request, oldest first. */
   readonly unused: Set<string>;
 }
 
 export function noConstraints(): ConstraintTable {
-  return { ids: new Ids(), rows: [], numbers: new Map(), shared: new Map(), keys: new Map(), unused: new Set() };
+  return { ids: new Ids(), masks: [], numbers: new Map(), shared: new Map(), keys: new Map(), unused: new Set() };
 }
 
 function checkSorter(field: string, value: string | CustomSorter, known: readonly string[]): void {

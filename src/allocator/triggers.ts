@@ -23,7 +23,7 @@ export function triggerAgent(state: AllocatorState, agent: AgentRef): void {
 export function triggerAgents(state: AllocatorState, indexes: readonly number[]): void {
   if (state.paused) return;
   state.pending = true;
-  for (let row = 0; row < indexes.length; row++) state.pendingAgents.add(indexes[row]!);
+  for (let at = 0; at < indexes.length; at++) state.pendingAgents.add(indexes[at]!);
   noteTrigger(state);
 }
 

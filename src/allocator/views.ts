@@ -96,10 +96,10 @@ export function viewRole(state: AllocatorState, name: string): RoleView {
   if (state.roleSorter.has(name)) {
     sendTotals(state);
     state.program.flush();
-    const row = new Float64Array(2 + state.encoding.kinds);
-    state.program.engine.readNode(state.roleSorter.leafOf(name).id, row);
-    share = row[0]!;
-    grants = row[1]!;
+    const nodeValues = new Float64Array(2 + state.encoding.kinds);
+    state.program.engine.readNode(state.roleSorter.leafOf(name).id, nodeValues);
+    share = nodeValues[0]!;
+    grants = nodeValues[1]!;
   }
   return {
     name,

@@ -1,7 +1,7 @@
 /** Thousands of filters that end in every way: each is in effect until its end, and counted as long. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Chain, FilterPool } from '../../src/allocator/filters/filter-pool.js';
+import { Chain, FilterStore } from '../../src/allocator/filters/filter-store.js';
 import { uniform } from '../../src/base/mix32.js';
 import { Cluster, onEngines } from './fixtures.js';
 
@@ -50,24 +50,26 @@ function playFilters(engine, longestSeconds: number): void {
 }
 
 onEngines('filters stay in effect while others end', (engine) => playFilters(engine, 60));
-onEngines('short filters stay in effect while the rows of older ones are reused', (engine) => playFilters(engine, 2));
+onEngines('short filters stay in effect while the entries of older ones are reused', (engine) =>
+  playFilters(engine, 2),
+);
 
-test('filters that end in their order need no restart of the pool, until its row numbers run out', () => {
-  const pool = new FilterPool();
-  const firstRow = 2 ** 30 - 8192;
-  Object.assign(pool, { firstRow, oldestRow: firstRow, nextRow: firstRow });
+test('filters that end in their order need no restart of the store, until its entry numbers run out', () => {
+  const store = new FilterStore();
+  const firstEntry = 2 ** 30 - 8192;
+  Object.assign(store, { firstEntry, oldestEntry: firstEntry, nextEntry: firstEntry });
 
   const live: number[] = [];
-  while (!pool.needsRestart(1)) {
-    pool.reserve(1);
-    live.unshift(pool.add(7, 0, 0, live[0] ?? -1, -1, -1));
-    if (live.length > 1500) pool.end(live.pop()!);
-    pool.trim();
-    if (live[0]! % 499 === 0) assert.deepEqual([...pool.chain(Chain.CLIENT, live[0]!)], live);
+  while (!store.needsRestart(1)) {
+    store.reserve(1);
+    live.unshift(store.add(7, 0, 0, live[0] ?? -1, -1, -1));
+    if (live.length > 1500) store.end(live.pop()!);
+    store.trim();
+    if (live[0]! % 499 === 0) assert.deepEqual([...store.chain(Chain.CLIENT, live[0]!)], live);
   }
   assert.equal(live[0], 2 ** 30);
-  assert.deepEqual([...pool.chain(Chain.CLIENT, firstRow)], []);
+  assert.deepEqual([...store.chain(Chain.CLIENT, firstEntry)], []);
 
-  const old = pool.restart();
-  assert.deepEqual([pool.nextRow, old.oldestRow, old.refusalOf(old.oldestRow)], [0, live.at(-1), 7]);
+  const old = store.restart();
+  assert.deepEqual([store.nextEntry, old.oldestEntry, old.refusalOf(old.oldestEntry)], [0, live.at(-1), 7]);
 });

@@ -32,7 +32,7 @@ export class AgentColumns {
   private lastProfile: AgentProfile | null = null;
   ordinals = new Float64Array(0);
   readonly records: (AgentRecord | undefined)[] = [];
-  /** The last run that offered the agent; and the row of its first offer there. */
+  /** For each agent, the number of the last run that offered it, and the row of its first offer in that run. */
   offeredRun = new Float64Array(0);
   firstOffer = new Int32Array(0);
 
@@ -84,11 +84,11 @@ export class AgentColumns {
     const { numbers } = this;
     const before = numbers.size;
     this.reserve(before + ids.length);
-    for (let row = 0; row < ids.length; row++) {
-      const id = ids[row]!;
+    for (let at = 0; at < ids.length; at++) {
+      const id = ids[at]!;
       // One lookup for each id; the rare failure repairs the entry.
-      if (numbers.set(id, indexes[row]!).size === before + row + 1) continue;
-      for (const named of ids.slice(0, row)) numbers.delete(named);
+      if (numbers.set(id, indexes[at]!).size === before + at + 1) continue;
+      for (const named of ids.slice(0, at)) numbers.delete(named);
       if (numbers.has(id)) numbers.set(id, this.ids.indexOf(id));
       return id;
     }
@@ -106,19 +106,19 @@ export class AgentColumns {
     this.firstOffer = grown(Int32Array, this.firstOffer, size);
   }
 
-  /** Fills the rows of new agents. REQUIRES: `name`. */
+  /** Fills the columns for new agents. REQUIRES: `name` has registered their ids. */
   add(indexes: readonly number[], { ids, hostnames = ids }: AgentNames, ordinal: number, profile: AgentProfile): void {
-    for (let row = 0; row < indexes.length; row++) {
-      const index = indexes[row]!;
-      this.ids[index] = ids[row]!;
-      this.hostnames[index] = hostnames[row]!;
+    for (let at = 0; at < indexes.length; at++) {
+      const index = indexes[at]!;
+      this.ids[index] = ids[at]!;
+      this.hostnames[index] = hostnames[at]!;
       this.profiles[index] = profile;
-      this.ordinals[index] = ordinal + row;
+      this.ordinals[index] = ordinal + at;
       this.all.add(index);
     }
   }
 
-  /** Leaves the row as `reserve` makes it. */
+  /** Removes an agent and frees its number. */
   remove(index: number): void {
     this.numbers.delete(this.ids[index]!);
     this.all.delete(index);
@@ -128,7 +128,7 @@ export class AgentColumns {
     this.offeredRun[index] = 0;
   }
 
-  /** The profile, or the one before it if they are equal: agents that are added or updated in a row often are. */
+  /** Returns the previous profile if it equals this one, so that consecutive equal agents share one object. */
   share(profile: AgentProfile): AgentProfile {
     const last = this.lastProfile;
     const isAlike = last?.total === profile.total && last.attributes === profile.attributes;
@@ -142,14 +142,14 @@ export class AgentColumns {
   }
 
   /**
-   * Gives the profile of the agent in row `start` to those of the next rows, while they have the profile `before`.
-   * Returns the row after them.
+   * Copies the profile of the agent `indexes[start]` to the agents that follow it in the list, as long as they have the
+   * profile `before`. Returns the position after the last changed agent.
    */
   copyProfile(indexes: readonly number[], start: number, before: AgentProfile): number {
     const { profiles } = this;
     const profile = profiles[indexes[start]!]!;
-    let row = start + 1;
-    while (row < indexes.length && profiles[indexes[row]!] === before) profiles[indexes[row++]!] = profile;
-    return row;
+    let at = start + 1;
+    while (at < indexes.length && profiles[indexes[at]!] === before) profiles[indexes[at++]!] = profile;
+    return at;
   }
 }

@@ -1,4 +1,7 @@
-/** The record of an agent: a view of its row in the columns and of the ledger, with the state that only some agents have. */
+/**
+ * The record of one agent. It reads most fields from the agent columns and from the engine's ledger, and itself stores
+ * only the state that few agents have.
+ */
 import type { Attribute } from '../../resources/attributes.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Client, FaultDomain, Maintenance, Used } from '../model.js';

@@ -5,7 +5,7 @@ import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { agentIndexOf, agentOf, checkResources } from '../checks/checks.js';
 import { dropPiece } from '../demand/gangs.js';
-import { sendConstraintsOn } from '../filters/constraint-rows.js';
+import { sendConstraintsOn } from '../filters/exclusion-masks.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
 import { bookUsed } from '../offers/holdings.js';
@@ -110,9 +110,9 @@ function sameCapabilities(agent: AgentRecord, capabilities: readonly string[]): 
 /** Callers often list agents in the order in which they added them. */
 function indexesOf(state: AllocatorState, ids: readonly string[], field: string): number[] {
   const indexes = new Array<number>(ids.length);
-  for (let row = 0, last = -1; row < ids.length; row++) {
-    last = agentIndexOf(state, ids[row]!, field, last + 1);
-    indexes[row] = last;
+  for (let at = 0, last = -1; at < ids.length; at++) {
+    last = agentIndexOf(state, ids[at]!, field, last + 1);
+    indexes[at] = last;
   }
   return indexes;
 }
@@ -125,7 +125,7 @@ export function updateAgents(state: AllocatorState, ids: readonly string[], upda
   const { attributes, hostname, domain, capabilities } = update;
   const isDescribed = (attributes ?? hostname ?? capabilities ?? domain) !== undefined;
   if (!isDescribed && total !== undefined) {
-    for (let row = 0; row < indexes.length;) row = replaceTotals(state, indexes, row, total);
+    for (let at = 0; at < indexes.length;) at = replaceTotals(state, indexes, at, total);
     return;
   }
   for (const index of indexes) {
@@ -136,7 +136,10 @@ export function updateAgents(state: AllocatorState, ids: readonly string[], upda
   }
 }
 
-/** Replaces the total of the agent in row `start`, and of the next ones with its profile. Returns the row after them. */
+/**
+ * Replaces the total of the agent `indexes[start]`, and of the agents that follow it in the list with the same profile.
+ * Returns the position at which the caller continues.
+ */
 function replaceTotals(state: AllocatorState, indexes: readonly number[], start: number, total: Resources): number {
   const { agents } = state;
   const before = agents.profiles[indexes[start]!]!;

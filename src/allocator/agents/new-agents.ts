@@ -1,7 +1,7 @@
 /** Adds agents. They come in batches with one profile, so what follows from it is checked and computed once. */
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import { alreadyExists, checkId } from '../checks/checks.js';
-import { sendConstraintsOn } from '../filters/constraint-rows.js';
+import { sendConstraintsOn } from '../filters/exclusion-masks.js';
 import type { AgentBatch, AgentOptions, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
 import { bookUsed } from '../offers/holdings.js';
@@ -35,8 +35,8 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
   const indexes = takeNumbers(state, batch.ids, field);
   const before = state.agents.size - indexes.length;
   listPendingAgents(state, before);
-  fillRows(state, indexes, batch, profile);
-  for (let row = 0; row < used.length; row++) bookUsed(state, { index: indexes[row]! }, used[row]!);
+  fillColumns(state, indexes, batch, profile);
+  for (let at = 0; at < used.length; at++) bookUsed(state, { index: indexes[at]! }, used[at]!);
 
   // The agents before the one that ends the wait after a failover trigger nothing.
   const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;
@@ -49,7 +49,7 @@ export function insertAgent(state: AllocatorState, options: AgentOptions, used: 
   const batch = batchOf(options, used);
   const profile = admit(state, batch, [used]);
   const indexes = takeNumbers(state, batch.ids, 'id');
-  fillRows(state, indexes, batch, profile);
+  fillColumns(state, indexes, batch, profile);
   return state.agents.at(indexes[0]!);
 }
 
@@ -78,7 +78,12 @@ function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[
   throw alreadyExists(field, repeated);
 }
 
-function fillRows(state: AllocatorState, indexes: readonly number[], batch: AgentBatch, profile: AgentProfile): void {
+function fillColumns(
+  state: AllocatorState,
+  indexes: readonly number[],
+  batch: AgentBatch,
+  profile: AgentProfile,
+): void {
   const { agents } = state;
   const { total } = profile;
   const { unavailability = null } = batch;
@@ -86,13 +91,13 @@ function fillRows(state: AllocatorState, indexes: readonly number[], batch: Agen
   const isReserved = total.lots.some((lot) => lot.descriptor.reservedRole !== null);
   if (isReserved) for (let i = 0; i < indexes.length; i++) state.roleTree.trackReservations(total);
   agents.add(indexes, batch, state.nextOrdinal, profile);
-  batch.attributeLists?.forEach((list, row) => {
-    agents.profiles[indexes[row]!] = { ...profile, attributes: copyAttributes(list) };
+  batch.attributeLists?.forEach((list, at) => {
+    agents.profiles[indexes[at]!] = { ...profile, attributes: copyAttributes(list) };
   });
   state.nextOrdinal += indexes.length;
   sendAgents(state, indexes);
   state.ledger.setTotals(indexes, total);
-  if (state.constraints.rows.length > 0) for (const index of indexes) sendConstraintsOn(state, agents.at(index));
+  if (state.constraints.masks.length > 0) for (const index of indexes) sendConstraintsOn(state, agents.at(index));
   if (unavailability === null) return;
   for (const index of indexes) {
     const record = agents.at(index);

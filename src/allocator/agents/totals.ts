@@ -1,6 +1,6 @@
 /**
- * The scalars of all agents by name. Most agents of a cluster are equal, so the same change often comes many times in a
- * row: it is counted, and applied when the totals are read.
+ * The cluster's total scalar resources, by name. Most agents are equal, so the same change often repeats many times.
+ * Repeats are only counted, and are applied when the totals are read.
  */
 import { MeteError } from '../../base/errors.js';
 import { MAX_MILLI } from '../../resources/amount.js';

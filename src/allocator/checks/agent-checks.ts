@@ -99,12 +99,12 @@ const checkUseList: Check = (field, list) => checkList(field, list, checkUse);
 /** Most entries differ from the one before only in the framework. */
 function checkUseColumn(column: readonly unknown[]): void {
   let last: Used | undefined;
-  for (let row = 0; row < column.length; row++) {
-    const list = column[row];
+  for (let at = 0; at < column.length; at++) {
+    const list = column[at];
     if (Array.isArray(list) && list.length === 0) continue;
     const only = Array.isArray(list) && list.length === 1 ? (list[0] as Used | undefined) : undefined;
     const isLikeLast = last !== undefined && only?.role === last.role && only.resources === last.resources;
-    if (!isLikeLast || !isId(only.frameworkId)) checkUseList(`used[${row}]`, list);
+    if (!isLikeLast || !isId(only.frameworkId)) checkUseList(`used[${at}]`, list);
     last = only;
   }
 }

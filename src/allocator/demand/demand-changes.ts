@@ -1,7 +1,7 @@
 /** Changes of a client's demand: what it states, and offers that come back. */
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { releaseRequestRow } from '../filters/constraint-rows.js';
+import { releaseRequestMask } from '../filters/exclusion-masks.js';
 import { countTasks, isPlanned, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
@@ -20,8 +20,8 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   state.clients.refresh(client);
   refreshGang(state, client);
   sendDemand(state, client);
-  // After the new rows are in use: equal constraints keep theirs.
-  for (const request of before ?? []) releaseRequestRow(state, request);
+  // After the new masks are in use: equal constraints keep theirs.
+  for (const request of before ?? []) releaseRequestMask(state, request);
   if (demand !== null) state.windows.close(client, state.program);
 }
 

@@ -4,7 +4,7 @@
  * The records count what has been offered; the engine has a copy of the numbers and decides with it.
  */
 import { defined } from '../../base/defined.js';
-import { releaseRequestRow, rowOfRequest } from '../filters/constraint-rows.js';
+import { releaseRequestMask, maskOfRequest } from '../filters/exclusion-masks.js';
 import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
@@ -32,8 +32,8 @@ function sendRequests(state: AllocatorState, client: Client): void {
   updatePriority(state, client);
   const open = openTasks(client, client.gang?.collects ?? false);
   const requests = client.demand?.map((request, i) => {
-    const row = open[i] === 0 ? -1 : rowOfRequest(state, request, client.gang?.value ?? '');
-    const encoded = encodeRequest(encoding, request, open[i]!, row);
+    const mask = open[i] === 0 ? -1 : maskOfRequest(state, request, client.gang?.value ?? '');
+    const encoded = encodeRequest(encoding, request, open[i]!, mask);
     if (encoded.entries.includes(NEVER)) awaitingKinds.set(client, encoding.kindCount);
     return encoded;
   });
@@ -58,7 +58,7 @@ export function openTasks({ demand, gang, priority: own }: Client, collects: boo
   });
 }
 
-/** A request for an engine, with its wanted tasks and the row of its exclusions. */
+/** A request for an engine, with its wanted tasks and the mask of its exclusions. */
 export function encodeRequest(
   encoding: Encoding,
   { resources }: RequestRecord,
@@ -80,10 +80,10 @@ export function sendAwaiting(state: AllocatorState): void {
   }
 }
 
-/** Removes a client: its requests use no rows, and nothing is sent for it again. */
+/** Removes a client: its requests use no masks, and nothing is sent for it again. */
 export function dropDemand(state: AllocatorState, client: Client): void {
   state.awaitingKinds.delete(client);
-  for (const request of client.demand ?? []) releaseRequestRow(state, request);
+  for (const request of client.demand ?? []) releaseRequestMask(state, request);
 }
 
 /** A request without internal fields. */

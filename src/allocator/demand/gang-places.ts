@@ -4,7 +4,7 @@ import type { Lot } from '../../resources/lot.js';
 import type { Resources } from '../../resources/resources.js';
 import { isSelfOrAncestor } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { attributeValue, isExcluded } from '../filters/constraint-rows.js';
+import { attributeValue, isExcluded } from '../filters/exclusion-masks.js';
 import { countTasks } from './demand.js';
 import type { Client, RequestRecord } from '../model.js';
 import { barsOf, isOfferable, lacksOf } from '../program/send.js';

@@ -6,7 +6,7 @@
 import type { Quantities } from '../../resources/quantities.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import { attributeValue } from '../filters/constraint-rows.js';
+import { attributeValue } from '../filters/exclusion-masks.js';
 import { countTasks, requestsOf, stateOf } from './demand.js';
 import type { Client, DemandRequest, DemandState, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';

@@ -8,7 +8,7 @@ import { scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { EngineFactory } from '../engine/engine.js';
-import { isExcluded } from '../filters/constraint-rows.js';
+import { isExcluded } from '../filters/exclusion-masks.js';
 import { encodeRequest, openTasks } from '../demand/demand.js';
 import { Encoding } from '../program/encoding.js';
 import type { Verdict } from '../engine/explaining-visit.js';
@@ -57,17 +57,17 @@ export function quotaLoadOf({ encoding, ledger, program, roleTree, scheduler }: 
   if (roles.every((role) => isDefaultQuota(role.quota))) return null;
 
   const { kinds } = encoding;
-  const row = new Float64Array(2 * kinds);
+  const quotaValues = new Float64Array(2 * kinds);
   const consumed = new Map<string, Float64Array>();
   for (const { name } of roles.filter(({ parent }) => parent === null)) {
     const number = encoding.role(name);
     program.flush();
-    program.engine.readQuota!(number, row);
-    consumed.set(name, row.slice(0, kinds));
+    program.engine.readQuota!(number, quotaValues);
+    consumed.set(name, quotaValues.slice(0, kinds));
   }
 
   // The engine's headroom lacks the free resources that are withheld.
-  const headroom = row.slice(kinds);
+  const headroom = quotaValues.slice(kinds);
   for (const [index, withheld] of scheduler.withheld) {
     const free = ledger.freeOn(index);
     addGoverned(encoding, free.minus(free.minus(withheld)), 1, headroom);
@@ -146,17 +146,17 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
   }
 }
 
-/** Returns a function that encodes requests for a fork. Their rows of exclusions follow those of the constraints. */
+/** Returns a function that encodes requests for a fork. Their masks of exclusions follow those of the constraints. */
 export function requestEncoder(
   { encoding, program }: AllocatorState,
   { clients, agents }: Waiting,
 ): (request: RequestRecord, wanted: number) => ProgramRequest {
-  let rows = clients.filter(isConstrained).length;
+  let nextMask = clients.filter(isConstrained).length;
   return (request, wanted) => {
     const { excludes } = request;
     if (excludes === null) return encodeRequest(encoding, request, wanted, -1);
-    agents.forEach((agent, at) => program.setExcluded(rows, at, excludes(agent)));
-    return encodeRequest(encoding, request, wanted, rows++);
+    agents.forEach((agent, at) => program.setExcluded(nextMask, at, excludes(agent)));
+    return encodeRequest(encoding, request, wanted, nextMask++);
   };
 }
 

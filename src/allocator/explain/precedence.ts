@@ -37,10 +37,10 @@ export function precedenceOf(state: AllocatorState, own: Client): Precedence {
   sendTotals(state);
   sendRanks(state);
   program.flush();
-  const row = new Float64Array(2 + encoding.kinds);
+  const nodeValues = new Float64Array(2 + encoding.kinds);
   const rank = (node: TreeNode): Ranked => {
-    program.engine.readNode(node.id, row);
-    return { node, share: row[0]!, grants: row[1]! };
+    program.engine.readNode(node.id, nodeValues);
+    return { node, share: nodeValues[0]!, grants: nodeValues[1]! };
   };
   const roles: { role: string; share: number }[] = [];
   const leaf = state.roleSorter.leafOf(role.name);

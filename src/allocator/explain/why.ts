@@ -15,7 +15,7 @@ import { AgentBar } from '../engine/opcodes.js';
 import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-fork.js';
 import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord, RequestRecord } from '../model.js';
-import { attributeValue } from '../filters/constraint-rows.js';
+import { attributeValue } from '../filters/exclusion-masks.js';
 import type { FilterRecord } from '../filters/offer-filters.js';
 import { heldForPlans } from '../scheduler/views/view.js';
 import type { Quota } from '../roles/role-tree.js';

@@ -10,7 +10,7 @@ export interface Bucket {
   readonly id: number;
   readonly deadlineMs: number;
   readonly generation: number;
-  /** The first row in its chain of filters, or -1. */
+  /** The first entry in its chain of filters, or -1. */
   first: number;
   /** Number of filters that have not ended. */
   live: number;

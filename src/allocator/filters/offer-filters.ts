@@ -10,7 +10,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Client } from '../model.js';
 import { grown } from '../engine/grown.js';
-import { Chain, type ChainName, EndedFilters, FilterPool } from './filter-pool.js';
+import { Chain, type ChainName, EndedFilters, FilterStore } from './filter-store.js';
 import type { EngineLedger } from '../program/ledger.js';
 import type { ClientColumns } from '../roles/client-columns.js';
 
@@ -27,10 +27,10 @@ export interface FilterRecord {
 const HELD = -1;
 
 export class OfferFilters {
-  private readonly pool = new FilterPool();
+  private readonly store = new FilterStore();
   private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
-  /** By refusal: the first row in its chain of filters, and the number of those that have not ended. */
+  /** By refusal: the first entry in its chain of filters, and the number of those that have not ended. */
   private readonly refusals = { firstFilter: new Int32Array(0), filters: new Int32Array(0) };
 
   constructor(
@@ -52,11 +52,11 @@ export class OfferFilters {
 
   /** The numbers of the clients with a filter that covers these resources of an agent. */
   clientsRefusing({ index }: AgentRef, resources: Resources, kind: 'declined' | 'any' = 'any'): Set<number> {
-    const { pool, refusals } = this;
+    const { store, refusals } = this;
     const clients = new Set<number>();
     for (const refusal of this.ledger.refusalsOn(index, resources)) {
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
-        if (kind === 'any' || !this.isHeld(row)) clients.add(pool.clientOf(row));
+      for (const entry of store.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+        if (kind === 'any' || !this.isHeld(entry)) clients.add(store.clientOf(entry));
       }
     }
     return clients;
@@ -80,59 +80,59 @@ export class OfferFilters {
     }
   }
 
-  /** REQUIRES: the pool has room. */
+  /** REQUIRES: the store has room. */
   private link(refusal: number, client: number, bucket: Bucket): void {
-    const { clients, pool, refusals } = this;
+    const { clients, store, refusals } = this;
     if (refusal >= refusals.filters.length) {
       refusals.filters = grown(Int32Array, refusals.filters, 2 * refusal + 64);
       refusals.firstFilter = grown(Int32Array, refusals.firstFilter, 2 * refusal + 64);
     }
 
     const ofRefusal = refusals.filters[refusal]!++ === 0 ? -1 : refusals.firstFilter[refusal]!;
-    const row = pool.add(refusal, client, bucket.id, clients.firstFilter[client]!, ofRefusal, bucket.first);
-    clients.firstFilter[client] = row;
+    const entry = store.add(refusal, client, bucket.id, clients.firstFilter[client]!, ofRefusal, bucket.first);
+    clients.firstFilter[client] = entry;
     clients.filters[client]!++;
-    refusals.firstFilter[refusal] = row;
-    bucket.first = row;
+    refusals.firstFilter[refusal] = entry;
+    bucket.first = entry;
     bucket.live++;
   }
 
-  /** If these rows do not fit, drops the ended rows of the pool if they are the majority, and enlarges it. */
-  private makeRoom(rows: number): void {
-    const { pool } = this;
-    pool.trim();
-    if (pool.needsRestart(rows)) this.relink((refusal) => refusal);
-    pool.reserve(rows);
+  /** If these entries do not fit, drops the ended entries of the store if they are the majority, and enlarges it. */
+  private makeRoom(entries: number): void {
+    const { store } = this;
+    store.trim();
+    if (store.needsRestart(entries)) this.relink((refusal) => refusal);
+    store.reserve(entries);
   }
 
-  /** Empties the pool, and adds its live filters again, each to the refusal that `renumber` gives it. */
+  /** Empties the store, and adds its live filters again, each to the refusal that `renumber` gives it. */
   private relink(renumber: (refusal: number, client: number) => number): void {
-    const { clients, deadlines, pool, refusals } = this;
+    const { clients, deadlines, store, refusals } = this;
     for (const { firstFilter, filters } of [clients, refusals]) {
       firstFilter.fill(-1);
       filters.fill(0);
     }
     deadlines.unlink();
-    const old = pool.restart();
-    for (let row = old.oldestRow; row < old.nextRow; row++) {
-      if (!old.isLive(row)) continue;
+    const old = store.restart();
+    for (let entry = old.oldestEntry; entry < old.nextEntry; entry++) {
+      if (!old.isLive(entry)) continue;
 
-      const client = old.clientOf(row);
-      this.link(renumber(old.refusalOf(row), client), client, deadlines.bucket(old.bucketOf(row)));
+      const client = old.clientOf(entry);
+      this.link(renumber(old.refusalOf(entry), client), client, deadlines.bucket(old.bucketOf(entry)));
     }
   }
 
   /** Ends one filter before its deadline. */
-  private end(row: number): void {
-    const { pool, deadlines } = this;
-    const refusal = pool.refusalOf(row);
-    const client = pool.clientOf(row);
-    pool.end(row);
-    if (--deadlines.bucket(pool.bucketOf(row)).live === 0) deadlines.noteEmptied();
+  private end(entry: number): void {
+    const { store, deadlines } = this;
+    const refusal = store.refusalOf(entry);
+    const client = store.clientOf(entry);
+    store.end(entry);
+    if (--deadlines.bucket(store.bucketOf(entry)).live === 0) deadlines.noteEmptied();
     this.release(refusal, client);
   }
 
-  /** Completes the end of a filter that has left the pool. */
+  /** Completes the end of a filter that has left the store. */
   private release(refusal: number, client: number): void {
     this.ledger.program.endFilter(refusal, client);
     this.clients.filters[client]!--;
@@ -145,8 +145,8 @@ export class OfferFilters {
       const bucket = this.deadlines.popDue(dueMs, generation);
       if (bucket === null) return;
 
-      for (let row = bucket.first; row >= this.pool.firstRow;) {
-        row = this.pool.endInBucket(row, this.ended);
+      for (let entry = bucket.first; entry >= this.store.firstEntry;) {
+        entry = this.store.endInBucket(entry, this.ended);
         this.releaseAll(this.ended);
       }
     }
@@ -158,8 +158,9 @@ export class OfferFilters {
 
   /** Ends the filters of a chain that begins with `first`. */
   private endAll(chain: ChainName, first: number): void {
-    const { pool } = this;
-    for (let row = first; row >= pool.firstRow; row = pool.next(row, chain)) if (pool.isLive(row)) this.end(row);
+    const { store } = this;
+    for (let entry = first; entry >= store.firstEntry; entry = store.next(entry, chain))
+      if (store.isLive(entry)) this.end(entry);
   }
 
   dropClient({ index }: Client): void {
@@ -171,10 +172,10 @@ export class OfferFilters {
 
   /** Ends a client's filters for declined offers, or those for its optimistic offers. */
   dropKind({ index }: Client, kind: 'declined' | 'held'): void {
-    const { pool } = this;
+    const { store } = this;
     const { firstFilter, filters } = this.clients;
-    for (let row = firstFilter[index]!; row >= pool.firstRow; row = pool.next(row, Chain.CLIENT)) {
-      if (pool.isLive(row) && this.isHeld(row) === (kind === 'held')) this.end(row);
+    for (let entry = firstFilter[index]!; entry >= store.firstEntry; entry = store.next(entry, Chain.CLIENT)) {
+      if (store.isLive(entry) && this.isHeld(entry) === (kind === 'held')) this.end(entry);
     }
     if (filters[index] === 0) firstFilter[index] = -1;
   }
@@ -185,8 +186,8 @@ export class OfferFilters {
     if (!resources.isEmpty) this.add(client, agent, resources, Infinity, HELD);
   }
 
-  private isHeld(row: number): boolean {
-    return this.bucketOf(row).generation === HELD;
+  private isHeld(entry: number): boolean {
+    return this.bucketOf(entry).generation === HELD;
   }
 
   dropAgent({ index }: AgentRef): void {
@@ -196,11 +197,11 @@ export class OfferFilters {
 
   /** Ends the filters of a generation on an agent: those of one client, or of all. */
   dropGeneration({ index }: AgentRef, generation: number, client?: Client): void {
-    const { pool, refusals, deadlines } = this;
+    const { store, refusals, deadlines } = this;
     for (const refusal of this.ledger.refusalsOn(index)) {
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
-        const isOwn = client === undefined || pool.clientOf(row) === client.index;
-        if (isOwn && deadlines.bucket(pool.bucketOf(row)).generation === generation) this.end(row);
+      for (const entry of store.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+        const isOwn = client === undefined || store.clientOf(entry) === client.index;
+        if (isOwn && deadlines.bucket(store.bucketOf(entry)).generation === generation) this.end(entry);
       }
     }
   }
@@ -213,21 +214,22 @@ export class OfferFilters {
   *records(): Generator<FilterRecord> {
     for (const refusal of this.liveRefusals()) {
       const content = this.ledger.refusal(refusal);
-      for (const row of this.pool.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
-        if (!this.isHeld(row)) yield this.recordOf(row, content);
+      for (const entry of this.store.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
+        if (!this.isHeld(entry)) yield this.recordOf(entry, content);
       }
     }
   }
 
   /** The live filters of one client. */
   *ofClient(client: Client): Generator<FilterRecord> {
-    for (const row of this.rowsOf(client)) yield this.recordOf(row, this.ledger.refusal(this.pool.refusalOf(row)));
+    for (const entry of this.entriesOf(client))
+      yield this.recordOf(entry, this.ledger.refusal(this.store.refusalOf(entry)));
   }
 
   /** When the first filter of a client expires; Infinity if it has none. */
   firstDeadlineMs(client: Client): number {
     let firstMs = Infinity;
-    for (const row of this.rowsOf(client)) firstMs = Math.min(firstMs, this.bucketOf(row).deadlineMs);
+    for (const entry of this.entriesOf(client)) firstMs = Math.min(firstMs, this.bucketOf(entry).deadlineMs);
     return firstMs;
   }
 
@@ -246,17 +248,18 @@ export class OfferFilters {
     for (let refusal = 0; refusal < filters.length; refusal++) if (filters[refusal]! > 0) yield refusal;
   }
 
-  /** The rows of a client's filters for declined offers. */
-  private *rowsOf({ index }: Client): Generator<number> {
-    for (const row of this.pool.chain(Chain.CLIENT, this.clients.firstFilter[index]!)) if (!this.isHeld(row)) yield row;
+  /** The entries of a client's filters for declined offers. */
+  private *entriesOf({ index }: Client): Generator<number> {
+    for (const entry of this.store.chain(Chain.CLIENT, this.clients.firstFilter[index]!))
+      if (!this.isHeld(entry)) yield entry;
   }
 
-  private bucketOf(row: number): Bucket {
-    return this.deadlines.bucket(this.pool.bucketOf(row));
+  private bucketOf(entry: number): Bucket {
+    return this.deadlines.bucket(this.store.bucketOf(entry));
   }
 
-  private recordOf(row: number, { agent, resources }: { agent: number; resources: Resources }): FilterRecord {
-    const { deadlineMs, generation } = this.bucketOf(row);
-    return { client: this.pool.clientOf(row), agent: this.agents.at(agent), resources, deadlineMs, generation };
+  private recordOf(entry: number, { agent, resources }: { agent: number; resources: Resources }): FilterRecord {
+    const { deadlineMs, generation } = this.bucketOf(entry);
+    return { client: this.store.clientOf(entry), agent: this.agents.at(agent), resources, deadlineMs, generation };
   }
 }

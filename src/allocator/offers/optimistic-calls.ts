@@ -96,12 +96,12 @@ export class OptimisticCalls {
   private readQuota(top: string, returned: readonly OpenOffers[]): { consumed: Quantities; free: Quantities } {
     const { encoding, program } = this.currentState();
     const number = encoding.role(top);
-    const row = new Float64Array(2 * encoding.kinds);
+    const quotaValues = new Float64Array(2 * encoding.kinds);
     program.flush();
-    program.engine.readQuota!(number, row);
+    program.engine.readQuota!(number, quotaValues);
 
-    const consumed = new Map(encoding.kindNames().map((name, kind) => [name, row[kind]!]));
-    const free = new Map(encoding.kindNames().map((name, kind) => [name, row[encoding.kinds + kind]!]));
+    const consumed = new Map(encoding.kindNames().map((name, kind) => [name, quotaValues[kind]!]));
+    const free = new Map(encoding.kindNames().map((name, kind) => [name, quotaValues[encoding.kinds + kind]!]));
     for (const { role, amounts } of returned) {
       addTimes(free, amounts, 1);
       if (topLevelRole(role) === top) addTimes(consumed, amounts, -1);

@@ -23,11 +23,11 @@ export function consumedByRoles(state: AllocatorState): Map<string, Quantities> 
 export function heldByRoles({ program, encoding, roles, roleSorter }: AllocatorState): Map<string, Quantities> {
   program.flush();
   const names = encoding.kindNames();
-  const row = new Float64Array(2 + encoding.kinds);
+  const nodeValues = new Float64Array(2 + encoding.kinds);
   return new Map(
     [...roles.keys()].map((role) => {
-      program.engine.readNode(roleSorter.leafOf(role).id, row);
-      return [role, named(names, row.subarray(2))];
+      program.engine.readNode(roleSorter.leafOf(role).id, nodeValues);
+      return [role, named(names, nodeValues.subarray(2))];
     }),
   );
 }

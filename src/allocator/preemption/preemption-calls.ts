@@ -5,7 +5,7 @@
 import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { attributeValue } from '../filters/constraint-rows.js';
+import { attributeValue } from '../filters/exclusion-masks.js';
 import { countTasks, requestAt, sendDemand } from '../demand/demand.js';
 import { refreshGang, stopGang } from '../demand/gangs.js';
 import { trackUsed } from '../offers/holdings.js';

@@ -10,7 +10,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { countTasks, requestAt } from '../demand/demand.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import { addGoverned, forkFor, type QuotaLoad, quotaLoadOf, requestEncoder } from '../explain/framework-fork.js';
-import { attributeValue } from '../filters/constraint-rows.js';
+import { attributeValue } from '../filters/exclusion-masks.js';
 import type { Client, Offer, RequestRecord } from '../model.js';
 import { OfferedValue } from '../offers/offered-values.js';
 import { isOfferable } from '../program/send.js';

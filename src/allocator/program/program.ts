@@ -298,9 +298,9 @@ export class EngineProgram {
 
   /** As `setAgent` for a list; `ordinals` is a column by the agent's number. */
   setAgents(agents: readonly number[], ordinals: Float64Array, offerable: boolean, bars: number): void {
-    for (let row = 0; row < agents.length; row++) {
-      if (row > 0 && row % AGENTS_AT_ONCE === 0) this.flush();
-      this.setAgent(agents[row]!, ordinals[agents[row]!]!, offerable, bars);
+    for (let at = 0; at < agents.length; at++) {
+      if (at > 0 && at % AGENTS_AT_ONCE === 0) this.flush();
+      this.setAgent(agents[at]!, ordinals[agents[at]!]!, offerable, bars);
     }
   }
 

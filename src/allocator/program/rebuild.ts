@@ -132,10 +132,12 @@ function* trees(state: AllocatorState): Generator<SorterTree> {
 function contentsOf(engine: AllocationEngine, tree: SorterTree, names: readonly string[]): NodeContent[] {
   const nodes = [tree.root.id, ...[...tree.walk()].map(([, node]) => node.id)];
   return nodes.map((node) => {
-    const row = new Float64Array(2 + engine.kinds);
-    engine.readNode(node, row);
-    const amounts = new Map(names.map((name, k) => [name, row[2 + k]!] as const).filter(([, amount]) => amount !== 0));
-    return { node, grants: row[1]!, amounts };
+    const nodeValues = new Float64Array(2 + engine.kinds);
+    engine.readNode(node, nodeValues);
+    const amounts = new Map(
+      names.map((name, k) => [name, nodeValues[2 + k]!] as const).filter(([, amount]) => amount !== 0),
+    );
+    return { node, grants: nodeValues[1]!, amounts };
   });
 }
 
@@ -202,11 +204,11 @@ function copyLedger(state: AllocatorState): void {
 /** Restores the content of every node; holdings have been counted already. */
 function restoreContents({ program, encoding }: AllocatorState, contents: readonly NodeContent[]): void {
   program.flush();
-  const row = new Float64Array(2 + program.engine.kinds);
+  const nodeValues = new Float64Array(2 + program.engine.kinds);
   for (const { node, grants, amounts } of contents) {
-    program.engine.readNode(node, row);
-    const missing = Array.from({ length: program.engine.kinds }, (_, k) => -row[2 + k]!);
+    program.engine.readNode(node, nodeValues);
+    const missing = Array.from({ length: program.engine.kinds }, (_, k) => -nodeValues[2 + k]!);
     for (const [name, amount] of amounts) missing[encoding.kind(name)]! += amount;
-    program.adjustNode(node, grants - row[1]!, missing);
+    program.adjustNode(node, grants - nodeValues[1]!, missing);
   }
 }

@@ -18,7 +18,7 @@ const RECENT_LOTS = 16_384;
 export class ValueCodec {
   private readonly items = new Numbering();
   private packed = new Float64Array(64);
-  /** The value that `packed` has. Equal offers and equal agents come in a row. */
+  /** The value that is now in `packed`. It is remembered because consecutive offers and agents are often equal. */
   private packedValue: Resources | null = null;
   /** The descriptor that the last value had at each position. The next value usually has the same. */
   private readonly usual: NumberedDescriptor[] = [];

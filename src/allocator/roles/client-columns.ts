@@ -1,6 +1,6 @@
 /**
- * The clients of an allocator by number, with the fields that each offer and each decline reads or writes. The objects
- * of clients are scattered over the heap, so a loop over offers that touched them would miss the cache in every row.
+ * The clients of an allocator, in columns by client number. The columns hold the fields that every offer and decline
+ * uses. Client objects are scattered over the heap, so reading them would cause a CPU cache miss for each offer.
  */
 import { grown } from '../engine/grown.js';
 import { NodeState } from '../engine/opcodes.js';
@@ -13,7 +13,7 @@ export class ClientColumns {
   readonly roles: string[] = [];
   /** 1 if the client is active and states no demand. */
   takesAll = new Uint8Array(0);
-  /** The first row in the client's chain of filters, or -1; and the number of those that have not ended. */
+  /** For each client, the first entry in its chain of filters (or -1), and the number of its live filters. */
   firstFilter = new Int32Array(0);
   filters = new Int32Array(0);
 

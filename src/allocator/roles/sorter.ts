@@ -320,17 +320,17 @@ abstract class Sorter {
 
   /** Scalars allocated to a client, or to all of them for null; a shared volume counts once. */
   allocationQuantities(client: string | null): Quantities {
-    const row = this.read(client === null ? this.tree.root : this.leaf(client));
+    const nodeValues = this.read(client === null ? this.tree.root : this.leaf(client));
     const names = this.encoding.kindNames();
-    const entries = names.map((name, k) => [name, row[2 + k]!] as const);
+    const entries = names.map((name, k) => [name, nodeValues[2 + k]!] as const);
     return new Map(entries.filter(([, amount]) => amount > 0));
   }
 
   private read(node: TreeNode): Float64Array {
     this.flush();
-    const row = new Float64Array(2 + this.encoding.kinds);
-    this.program.engine.readNode(node.id, row);
-    return row;
+    const nodeValues = new Float64Array(2 + this.encoding.kinds);
+    this.program.engine.readNode(node.id, nodeValues);
+    return nodeValues;
   }
 
   /** The weighted dominant share of every client. */

@@ -52,12 +52,12 @@ function sharesOf(
       return [2 + encoding.kind(name), milli] as const;
     });
   program.flush();
-  const row = new Float64Array(2 + encoding.kinds);
+  const nodeValues = new Float64Array(2 + encoding.kinds);
   const shares = new Map<string, number>();
   const ownShares = new Map<string, number>();
   for (const [path, node] of nodes) {
-    program.engine.readNode(node.id, row);
-    const share = kinds.reduce((most, [at, total]) => Math.max(most, row[at]! / total), 0);
+    program.engine.readNode(node.id, nodeValues);
+    const share = kinds.reduce((most, [at, total]) => Math.max(most, nodeValues[at]! / total), 0);
     if (node.name === VIRTUAL_LEAF) ownShares.set(roleOf(path), share);
     else shares.set(path, share);
     if (node.children.length === 0 && node.name !== VIRTUAL_LEAF) ownShares.set(path, share);

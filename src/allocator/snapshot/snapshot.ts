@@ -175,11 +175,11 @@ function agentSnapshot(agent: AgentRecord): AgentSnapshot {
 
 function grantsOf(state: AllocatorState, tree: SorterTree): Amounts {
   const { engine } = state.program;
-  const row = new Float64Array(2 + engine.kinds);
+  const nodeValues = new Float64Array(2 + engine.kinds);
   const grants: [path: string, count: number][] = [];
   for (const [path, node] of tree.walk()) {
-    engine.readNode(node.id, row);
-    if (row[1] !== 0) grants.push([path, row[1]!]);
+    engine.readNode(node.id, nodeValues);
+    if (nodeValues[1] !== 0) grants.push([path, nodeValues[1]!]);
   }
   return Object.fromEntries(grants);
 }

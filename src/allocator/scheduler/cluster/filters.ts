@@ -2,7 +2,7 @@
  * Filtering and scoring: which agents a request may use, how many of its tasks fit there, and which agent it prefers.
  */
 import { hasPort } from '../../../resources/task-resources.js';
-import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
+import { attributeValue, isExcluded } from '../../filters/exclusion-masks.js';
 import {
   type SchedulerCache,
   type Claim,

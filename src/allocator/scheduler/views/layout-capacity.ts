@@ -6,7 +6,7 @@ import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities, type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { countTasks } from '../../demand/demand.js';
-import { attributeValue } from '../../filters/constraint-rows.js';
+import { attributeValue } from '../../filters/exclusion-masks.js';
 import type { RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import type { LayoutFields } from '../requests/records.js';
