@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "core/block_pool.h"
+#include "core/block_arena.h"
 #include "core/cache_aligned.h"
 #include "core/prefetch.h"
 
@@ -18,17 +18,17 @@ namespace mete {
 template <int WIDTH>
 class AgentLists {
  public:
-  /** Adds empty lists for the agents below `rows`. */
-  void reserve(size_t rows) {
-    if (rows > lists_.size()) lists_.resize(rows);
+  /** Adds empty lists for the agents below `idLimit`. */
+  void reserve(size_t idLimit) {
+    if (idLimit > lists_.size()) lists_.resize(idLimit);
   }
 
   /** The number of an agent's entries. Their places are below it. */
   int count(int agent) const { return lists_[agent].count; }
 
   /** Entries may move whenever a list changes its length. */
-  int32_t* entry(int agent, int place) { return pool_.cells() + lists_[agent].block + place * WIDTH; }
-  const int32_t* entry(int agent, int place) const { return pool_.cells() + lists_[agent].block + place * WIDTH; }
+  int32_t* entry(int agent, int place) { return arena_.cells() + lists_[agent].block + place * WIDTH; }
+  const int32_t* entry(int agent, int place) const { return arena_.cells() + lists_[agent].block + place * WIDTH; }
 
   /** The steps that fetch the ends of a list; the second reads what the first has fetched. */
   void prefetchList(int agent) const { prefetch(&lists_[agent]); }
@@ -78,17 +78,17 @@ class AgentLists {
     lists_[agent].count = count;
     if (count <= before.room && count >= before.room / 4) return;
 
-    const int32_t to = count == 0 ? 0 : pool_.take(count * WIDTH);
+    const int32_t to = count == 0 ? 0 : arena_.take(count * WIDTH);
     const int kept = count < before.count ? count : before.count;
-    if (kept > 0) std::memcpy(pool_.cells() + to, pool_.cells() + before.block, kept * ENTRY_BYTES);
+    if (kept > 0) std::memcpy(arena_.cells() + to, arena_.cells() + before.block, kept * ENTRY_BYTES);
 
-    if (before.room > 0) pool_.giveBack(before.block, before.room * WIDTH);
+    if (before.room > 0) arena_.giveBack(before.block, before.room * WIDTH);
     lists_[agent].block = to;
     lists_[agent].room = count == 0 ? 0 : 1 << sizeClassOf(count);
   }
 
   AlignedVector<List> lists_;
-  BlockPool<int32_t> pool_;
+  BlockArena<int32_t> arena_;
 };
 
 }  // namespace mete

@@ -16,7 +16,7 @@ void setAgent(Operands& p) {
   const int bars = p.smallInteger(0, 256);
   agents.setAgent(agent, ordinal, offerable, bars);
   p.tables.ledger.reserve();
-  p.tables.refusals.reserve(static_cast<size_t>(agents.rows()));
+  p.tables.refusals.reserve(static_cast<size_t>(agents.idLimit()));
 }
 
 void removeAgent(Operands& p) {
@@ -27,7 +27,7 @@ void removeAgent(Operands& p) {
   p.cycle.quotaMoved = true;
 }
 
-/** Reads the number of a row of exclusions; the next free number adds a row. */
+/** Reads the number of a set of excluded agents; the next free number adds a set. */
 AgentSet& readExclusions(Operands& p) {
   Exclusions& excluded = p.tables.excluded;
   const size_t constraint = p.smallInteger(0, static_cast<int>(excluded.size()) + 1);
@@ -36,12 +36,12 @@ AgentSet& readExclusions(Operands& p) {
 }
 
 void setExcluded(Operands& p) {
-  AgentSet& row = readExclusions(p);
+  AgentSet& excludedAgents = readExclusions(p);
   const int agent = p.agent();
   if (p.smallInteger(0, 2) == 1) {
-    row.add(agent);
-  } else if (row.has(agent)) {
-    row.remove(agent);
+    excludedAgents.add(agent);
+  } else if (excludedAgents.has(agent)) {
+    excludedAgents.remove(agent);
     p.tables.agents.openAgent(agent);
   }
 }

@@ -21,7 +21,7 @@ class AgentRanks {
   size_t size() const { return size_; }
 
   void add(int agent, uint32_t ordinal) {
-    if (static_cast<size_t>(agent) >= rankOf.size()) rankOf.resize(agent + ROWS_AHEAD);
+    if (static_cast<size_t>(agent) >= rankOf.size()) rankOf.resize(agent + ENTRIES_AHEAD);
     rankOf[agent] = static_cast<uint32_t>(agentAt.size());
     agentAt.push_back(agent);
     size_++;
@@ -52,7 +52,7 @@ class AgentRanks {
 
  private:
   static constexpr int32_t REMOVED = -1;
-  static constexpr int ROWS_AHEAD = 256;
+  static constexpr int ENTRIES_AHEAD = 256;
 
   void renumber() {
     std::erase(agentAt, REMOVED);

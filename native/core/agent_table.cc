@@ -11,10 +11,10 @@ namespace mete {
 
 namespace {
 
-/** Rows are initialized in steps of this number. */
-constexpr int ROW_STEP = 64;
+/** Entries are initialized in steps of this number. */
+constexpr int ENTRY_STEP = 64;
 
-/** A table with fewer rows than this allocates room for 16 times as many, a larger one for twice as many. */
+/** A table with fewer entries than this allocates room for 16 times as many, a larger one for twice as many. */
 constexpr int SMALL_TABLE = 32768;
 
 }  // namespace
@@ -22,10 +22,10 @@ constexpr int SMALL_TABLE = 32768;
 /** Page faults cost more than adding agents. So the table is seldom moved, and its spare memory is not touched. */
 void AgentTable::reserve(int agent) {
   if (agent >= capacity_) capacity_ = std::max({64, capacity_ * 2, agent + 1});
-  if (agent < rows()) return;
-  const int size = (agent / ROW_STEP + 1) * ROW_STEP;
+  if (agent < idLimit()) return;
+  const int size = (agent / ENTRY_STEP + 1) * ENTRY_STEP;
   if (static_cast<size_t>(size) > agents.capacity()) {
-    const int room = std::max(size, rows() * (rows() < SMALL_TABLE ? 16 : 2));
+    const int room = std::max(size, idLimit() * (idLimit() < SMALL_TABLE ? 16 : 2));
     plain_.reserve(index(room));
     for (std::vector<double>& column : free_) column.reserve(room);
     agents.reserve(room);

@@ -114,10 +114,10 @@ class AgentTable {
   /** The capacity of the twin, which limits new ids. */
   int capacity() const { return capacity_; }
 
-  /** Number of initialized rows; ids are below it. */
-  int rows() const { return static_cast<int>(agents.size()); }
+  /** Number of initialized entries; ids are below it. */
+  int idLimit() const { return static_cast<int>(agents.size()); }
 
-  bool exists(int agent) const { return agent >= 0 && agent < rows() && all.has(agent); }
+  bool exists(int agent) const { return agent >= 0 && agent < idLimit() && all.has(agent); }
 
   int groupOf(int agent) const { return (agents[agent].bars & GPU_BAR) == 0 ? 0 : 1; }
 

@@ -1,6 +1,6 @@
 /**
- * Vectors for tables that are read in random order. They begin at a cache line, so that a row spans as few lines as
- * possible. Large ones ask Linux for huge pages: with small pages, each row would also wait for the page table.
+ * Vectors for tables that are read in random order. They begin at a cache line, so that an entry spans as few lines as
+ * possible. Large ones ask Linux for huge pages: with small pages, each entry would also wait for the page table.
  */
 #pragma once
 

@@ -122,7 +122,7 @@ Contention::Supply Contention::assessSupply() {
  */
 double Contention::certainSlots() {
   const double free = std::min(slots_.refine(), MAX_SLOTS);
-  const double gaps = static_cast<double>(slots_.pool.size()) * (slots_.mostPerTask - 1);
+  const double gaps = static_cast<double>(slots_.countedAgents.size()) * (slots_.mostPerTask - 1);
   const double reserve = doOthersWait() ? free : gaps * static_cast<double>(competitors_.size());
   return std::max(free - reserve, std::floor(free / 2));
 }

@@ -11,7 +11,7 @@ namespace {
 /** The memory of an agent is fetched in four steps, so many visits apart; each reads what the last has fetched. */
 constexpr size_t PREFETCH_STEP = 3;
 
-/** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
+/** The candidates are narrowed after so many consecutive visits without a grant, then after twice as many. */
 constexpr size_t VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
 constexpr size_t WORTH_NARROWING = 64;

@@ -22,23 +22,23 @@ constexpr double SINGLE_MATCHES = 256;
 
 void DemandTable::set(int client, std::vector<TaskRequest> requests) {
   if (!states(client)) count++;
-  if (static_cast<size_t>(client) >= rows_.size()) rows_.resize(client + 1);
-  rows_[client].isStated = true;
-  rows_[client].isGang = false;
-  rows_[client].requests = std::move(requests);
+  if (static_cast<size_t>(client) >= byClient_.size()) byClient_.resize(client + 1);
+  byClient_[client].isStated = true;
+  byClient_[client].isGang = false;
+  byClient_[client].requests = std::move(requests);
 }
 
 void DemandTable::drop(int client) {
-  if (static_cast<size_t>(client) >= rows_.size()) return;
+  if (static_cast<size_t>(client) >= byClient_.size()) return;
   if (states(client)) count--;
-  rows_[client] = {};
+  byClient_[client] = {};
 }
 
 void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst) const {
   if (!states(client)) return std::fill(least.begin(), least.end(), 0.0);
 
   bool isStart = isFirst;
-  for (const TaskRequest& request : rows_[client].requests) {
+  for (const TaskRequest& request : byClient_[client].requests) {
     if (request.wanted <= 0) continue;
     for (size_t k = 0; k < least.size(); k++) {
       const double needed = needOf(request, static_cast<int>(k));
@@ -50,25 +50,25 @@ void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst
 
 double DemandTable::wantedBy(int client) const {
   double tasks = 0;
-  for (const TaskRequest& request : rows_[client].requests) tasks += request.wanted;
+  for (const TaskRequest& request : byClient_[client].requests) tasks += request.wanted;
   return tasks;
 }
 
 bool DemandTable::isWaiting(int client) const {
   if (!states(client)) return true;
-  const std::vector<TaskRequest>& requests = rows_[client].requests;
+  const std::vector<TaskRequest>& requests = byClient_[client].requests;
   return std::ranges::any_of(requests, [](const TaskRequest& request) { return request.wanted > 0; });
 }
 
 bool DemandTable::takes(int client, int kind) const {
   if (!states(client)) return true;
-  return std::ranges::any_of(rows_[client].requests, [kind](const TaskRequest& request) {
+  return std::ranges::any_of(byClient_[client].requests, [kind](const TaskRequest& request) {
     return request.wanted > 0 && std::ranges::count(request.entries, kind, &TaskEntry::kind) > 0;
   });
 }
 
 bool DemandTable::isMixed(int client) const {
-  const std::vector<TaskRequest>& requests = rows_[client].requests;
+  const std::vector<TaskRequest>& requests = byClient_[client].requests;
   return std::ranges::count_if(requests, [](const TaskRequest& request) { return request.wanted > 0; }) > 1;
 }
 

@@ -21,7 +21,7 @@ struct TaskEntry {
 
 /** Equal tasks that a client waits for. */
 struct TaskRequest {
-  /** Row of exclusions; -1: none. */
+  /** Index of a set of excluded agents; -1: none. */
   int32_t constraint;
   /** Tasks still to be offered. */
   double wanted;
@@ -64,9 +64,11 @@ class DemandTable {
   /** Number of clients that state a demand. */
   int count = 0;
 
-  bool states(int client) const { return static_cast<size_t>(client) < rows_.size() && rows_[client].isStated; }
+  bool states(int client) const { return static_cast<size_t>(client) < byClient_.size() && byClient_[client].isStated; }
 
-  std::span<TaskRequest> of(int client) { return states(client) ? rows_[client].requests : std::span<TaskRequest>(); }
+  std::span<TaskRequest> of(int client) {
+    return states(client) ? byClient_[client].requests : std::span<TaskRequest>();
+  }
 
   void set(int client, std::vector<TaskRequest> requests);
 
@@ -75,11 +77,11 @@ class DemandTable {
 
   /** Marks the current demand of the client as a gang. */
   void markGang(int client) {
-    if (states(client)) rows_[client].isGang = true;
+    if (states(client)) byClient_[client].isGang = true;
   }
 
   /** Whether the client's demand can be served task by task. */
-  bool isDivisible(int client) const { return states(client) && !rows_[client].isGang; }
+  bool isDivisible(int client) const { return states(client) && !byClient_[client].isGang; }
 
   /** The wanted tasks of all requests of the client. REQUIRES: the client states a demand. */
   double wantedBy(int client) const;
@@ -97,14 +99,14 @@ class DemandTable {
   bool isMixed(int client) const;
 
  private:
-  struct Row {
+  struct ClientDemand {
     bool isStated = false;
     /** A part of a gang's tasks is of no use, so its demand is not divided. */
     bool isGang = false;
     std::vector<TaskRequest> requests;
   };
 
-  std::vector<Row> rows_;
+  std::vector<ClientDemand> byClient_;
 };
 
 /** Cuts shaped offers to the tasks that fit into them. */

@@ -18,8 +18,8 @@ inline constexpr int UNCLAIMED = -1;
 
 class HoldingTable {
  public:
-  /** Makes room for the agents below `rows`. */
-  void reserve(size_t rows) { lists_.reserve(rows); }
+  /** Makes room for the agents below `idLimit`. */
+  void reserve(size_t idLimit) { lists_.reserve(idLimit); }
 
   /** The number of holdings on an agent. Their places are below it. */
   int count(int agent) const { return lists_.count(agent); }

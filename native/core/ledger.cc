@@ -18,9 +18,9 @@ Ledger::Ledger(ValueStore& values, AgentTable& agents, HoldingTable& holdings, R
       governed_(roles.kinds, 0.0) {}
 
 void Ledger::reserve() {
-  const size_t rows = static_cast<size_t>(agents_.rows());
-  holdings_.reserve(rows);
-  if (rows > totals_.size()) totals_.resize(rows, EMPTY);
+  const size_t idLimit = static_cast<size_t>(agents_.idLimit());
+  holdings_.reserve(idLimit);
+  if (idLimit > totals_.size()) totals_.resize(idLimit, EMPTY);
 }
 
 void Ledger::removeAgent(int agent) {

@@ -36,7 +36,7 @@ class Reach {
 
   EngineTables& tables_;
   bool hasSpecial_ = false;
-  /** For each row of exclusions, whether its admitted agents were added. */
+  /** For each set of excluded agents, whether its admitted agents were added. */
   std::vector<bool> constraints_;
   /** The most of each kind that a uniform agent could offer to the current client, without and with headroom. */
   std::vector<double> withinLimits_;

@@ -27,8 +27,8 @@ class RefusalTable {
   RefusalTable(const RefusalTable&) = delete;
   RefusalTable& operator=(const RefusalTable&) = delete;
 
-  /** Makes room for the agents below `rows`. */
-  void reserve(size_t rows) { lists_.reserve(rows); }
+  /** Makes room for the agents below `idLimit`. */
+  void reserve(size_t idLimit) { lists_.reserve(idLimit); }
 
   bool exists(int refusal) const { return isNumber(refusal) && agents_[refusal] != NONE; }
   int agentOf(int refusal) const { return agents_[refusal]; }

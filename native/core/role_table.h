@@ -8,7 +8,7 @@
  * Invariants, after every operation:
  *   - a node belongs to at most one role and to at most one client: `roleAt` is the inverse of `Role::roleNode`,
  *     `clientAt` of `Client::node`, and both name existing nodes only (`dropNode` clears both);
- *   - the role of a known client, the parent and the top-level role of a known role have rows here, known or not;
+ *   - the role of a known client, the parent and the top-level role of a known role have entries here, known or not;
  *   - chains of parent roles end.
  */
 #pragma once

@@ -44,15 +44,15 @@ double Slots::countFree(double enough) {
   constraints.erase(-1);
 
   double free = 0;
-  pool.clear();
-  for (int agent = 0; agent < agents.rows() && free < enough; agent++) {
+  countedAgents.clear();
+  for (int agent = 0; agent < agents.idLimit() && free < enough; agent++) {
     if (!agents.stocked.has(agent) || !agents.hasAtLeast(agent, size)) continue;
 
     const auto excludes = [&](int constraint) { return isExcludedBy(tables_.excluded, constraint, agent); };
     if ((agents.agents[agent].bars & lacks) != 0 || std::ranges::any_of(constraints, excludes)) continue;
 
     const double slots = isDeclined(agent) ? 0 : fitting(agent, size, LotFlag::RESERVED);
-    if (slots > 0) pool.push_back(agent);
+    if (slots > 0) countedAgents.push_back(agent);
     free += slots;
   }
   return free;
@@ -66,7 +66,7 @@ double Slots::refine() {
   hasShapes_ = size != leastSize_;
 
   double free = 0;
-  for (const int32_t agent : pool) {
+  for (const int32_t agent : countedAgents) {
     if (!needsMix(agent)) free += fitting(agent, size, LotFlag::RESERVED);
   }
   return free;

@@ -24,14 +24,14 @@ class Slots {
   /** The slots of the largest task. */
   double mostPerTask = 1;
   /** The agents that `countFree` has counted. */
-  std::vector<int32_t> pool;
+  std::vector<int32_t> countedAgents;
 
   void begin(const std::vector<int32_t>& competitors);
 
   /** Counts the free slots that every competitor may use, until there are `enough`. */
   double countFree(double enough);
 
-  /** Sizes the slots by the scarcest kind. Returns the free slots of the pool, without the agents that need a mix. */
+  /** Sizes the slots by the scarcest kind. Returns the free slots of the `countedAgents` that need no mix. */
   double refine();
 
   double perTask(const TaskRequest& request) const {

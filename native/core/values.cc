@@ -36,7 +36,7 @@ METE_NOINLINE Value ValueStore::make(const double* begin, const double* end) {
   if (recent.hash == hash && hasLots(recent.value, begin, end)) return keep(recent.value);
 
   const size_t length = static_cast<size_t>(end - begin);
-  const Value value = pool_.take(HEAD + length);
+  const Value value = arena_.take(HEAD + length);
   recent = {hash, value};
 
   double* cells = block(value);

@@ -16,7 +16,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/block_pool.h"
+#include "core/block_arena.h"
 #include "core/descriptors.h"
 #include "core/packed_lots.h"
 #include "core/prefetch.h"
@@ -30,7 +30,7 @@ inline constexpr Value EMPTY = 0;
 
 class ValueStore {
  public:
-  ValueStore() { setMark(pool_.take(HEAD), -1); }
+  ValueStore() { setMark(arena_.take(HEAD), -1); }
 
   ValueStore(const ValueStore&) = delete;
   ValueStore& operator=(const ValueStore&) = delete;
@@ -41,7 +41,7 @@ class ValueStore {
   size_t count() const { return count_; }
 
   /** The cells of all blocks, free or not. */
-  size_t cellCount() const { return pool_.size(); }
+  size_t cellCount() const { return arena_.size(); }
 
   /** The first lot of a value. Lots may move whenever a value is made. */
   const double* begin(Value value) const { return block(value) + HEAD; }
@@ -60,7 +60,7 @@ class ValueStore {
   /** Fetches the lines that hold the usual scalars and the first ranges. */
   void prefetchValue(Value value) const {
     prefetch(block(value));
-    if (static_cast<size_t>(value) + LINE_CELLS < pool_.size()) prefetch(block(value) + LINE_CELLS);
+    if (static_cast<size_t>(value) + LINE_CELLS < arena_.size()) prefetch(block(value) + LINE_CELLS);
   }
 
   /** An array with room for `length` numbers, to write the lots for `make`. */
@@ -82,7 +82,7 @@ class ValueStore {
   void drop(Value value) {
     if (value == EMPTY || --block(value)[REFERENCES] > 0) return;
 
-    pool_.giveBack(value, HEAD + length(value));
+    arena_.giveBack(value, HEAD + length(value));
     block(value)[LENGTH] = 0;
     count_--;
   }
@@ -136,8 +136,8 @@ class ValueStore {
     return std::equal(begin(value), end(value), first, last);
   }
 
-  double* block(Value value) { return pool_.cells() + value; }
-  const double* block(Value value) const { return pool_.cells() + value; }
+  double* block(Value value) { return arena_.cells() + value; }
+  const double* block(Value value) const { return arena_.cells() + value; }
 
   bool containsLots(Value whole, Value part) const;
   Value addValues(Value a, Value b);
@@ -145,7 +145,7 @@ class ValueStore {
   Value subtractValues(Value a, Value b);
   bool isShared(const double* lot) const;
 
-  BlockPool<double> pool_;
+  BlockArena<double> arena_;
   size_t count_ = 0;
   std::array<Recent, RECENT_VALUES> recent_;
   /** Results are written here first, since their length is not known before. */

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/block_pool.h"
+#include "core/block_arena.h"
 #include "core/mix32.h"
 #include "core/packed_lots.h"
 #include "test/sample_values.h"
@@ -16,35 +16,35 @@
 namespace mete {
 namespace {
 
-TEST(BlockPool, ReusesABlockForItsSizeClassOnly) {
-  BlockPool<int32_t> pool;
-  const int32_t first = pool.take(5);
-  const int32_t second = pool.take(8);
-  EXPECT_EQ(pool.size(), 16U);
+TEST(BlockArena, ReusesABlockForItsSizeClassOnly) {
+  BlockArena<int32_t> arena;
+  const int32_t first = arena.take(5);
+  const int32_t second = arena.take(8);
+  EXPECT_EQ(arena.size(), 16U);
 
-  pool.giveBack(first, 5);
-  pool.giveBack(second, 8);
-  EXPECT_EQ(pool.take(9), 16);
-  EXPECT_EQ(pool.take(4), 32);
-  EXPECT_EQ(pool.take(6), second);
-  EXPECT_EQ(pool.take(7), first);
-  EXPECT_EQ(pool.size(), 36U);
+  arena.giveBack(first, 5);
+  arena.giveBack(second, 8);
+  EXPECT_EQ(arena.take(9), 16);
+  EXPECT_EQ(arena.take(4), 32);
+  EXPECT_EQ(arena.take(6), second);
+  EXPECT_EQ(arena.take(7), first);
+  EXPECT_EQ(arena.size(), 36U);
 }
 
-TEST(BlockPool, BlocksKeepTheirCellsWhileOthersComeAndGo) {
-  BlockPool<double> pool;
+TEST(BlockArena, BlocksKeepTheirCellsWhileOthersComeAndGo) {
+  BlockArena<double> arena;
   std::vector<std::pair<int32_t, size_t>> blocks(50);
   for (uint32_t step = 0; step < 5000; step++) {
     const size_t owner = mix32(step) % blocks.size();
     auto& [block, count] = blocks[owner];
-    for (size_t at = 0; at < count; at++) ASSERT_EQ(pool.cells()[block + at], static_cast<double>(owner)) << step;
-    if (count > 0) pool.giveBack(block, count);
+    for (size_t at = 0; at < count; at++) ASSERT_EQ(arena.cells()[block + at], static_cast<double>(owner)) << step;
+    if (count > 0) arena.giveBack(block, count);
 
     count = 1 + mix32(~step) % 32;
-    block = pool.take(count);
-    for (size_t at = 0; at < count; at++) pool.cells()[block + at] = static_cast<double>(owner);
+    block = arena.take(count);
+    for (size_t at = 0; at < count; at++) arena.cells()[block + at] = static_cast<double>(owner);
   }
-  EXPECT_LT(pool.size(), blocks.size() * 72) << "no size class needs more blocks than there are owners";
+  EXPECT_LT(arena.size(), blocks.size() * 72) << "no size class needs more blocks than there are owners";
 }
 
 constexpr int ITEMS = 7;

@@ -2,7 +2,7 @@
  * A list for each agent, whose entries are a few integers. Twin of native/core/agent_lists. A list is one block, so a
  * search reads few cache lines. Entries keep the order in which they were appended.
  */
-import { BlockPool, sizeClassOf } from './block-pool.js';
+import { BlockArena, sizeClassOf } from './block-arena.js';
 import { grown } from './grown.js';
 
 /** The fields of a list: its block, and its number of entries. */
@@ -13,14 +13,14 @@ const ROOM = 2;
 
 export class AgentLists {
   private lists = new Int32Array(0);
-  private readonly pool = new BlockPool(Int32Array);
+  private readonly arena = new BlockArena(Int32Array);
 
   /** `width`: the cells of an entry, a power of two. */
   constructor(private readonly width: number) {}
 
   /** The array with all entries. It may move whenever a list changes its length. */
   get cells(): Int32Array {
-    return this.pool.cells;
+    return this.arena.cells;
   }
 
   /** Adds empty lists for the agents below `capacity`. */
@@ -67,18 +67,18 @@ export class AgentLists {
    * it. So a list that gains and loses an entry in each round stays where it is.
    */
   private resize(agent: number, count: number): void {
-    const { lists, pool, width } = this;
+    const { lists, arena, width } = this;
     const before = this.count(agent);
     const room = lists[agent * LIST + ROOM]!;
     lists[agent * LIST + COUNT] = count;
     if (count <= room && count >= room >> 2) return;
 
     const from = lists[agent * LIST]!;
-    const to = count === 0 ? 0 : pool.take(count * width);
-    const { cells } = pool;
+    const to = count === 0 ? 0 : arena.take(count * width);
+    const { cells } = arena;
     for (let at = 0, end = Math.min(before, count) * width; at < end; at++) cells[to + at] = cells[from + at]!;
 
-    if (room > 0) pool.giveBack(from, room * width);
+    if (room > 0) arena.giveBack(from, room * width);
     lists[agent * LIST] = to;
     lists[agent * LIST + ROOM] = count === 0 ? 0 : 1 << sizeClassOf(count);
   }

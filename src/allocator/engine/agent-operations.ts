@@ -27,7 +27,7 @@ function removeAgent(p: Operands): void {
   p.cycle.quotaMoved = true;
 }
 
-/** Reads the number of a row of exclusions; the next free number adds a row. */
+/** Reads the number of a set of excluded agents; the next free number adds a set. */
 function readExclusions(p: Operands): AgentSet {
   const { excluded } = p.tables;
   const constraint = p.integer(0, excluded.length + 1);
@@ -35,12 +35,12 @@ function readExclusions(p: Operands): AgentSet {
 }
 
 function setExcluded(p: Operands): void {
-  const row = readExclusions(p);
+  const excludedAgents = readExclusions(p);
   const agent = p.agent();
   if (p.integer(0, 2) === 1) {
-    row.add(agent);
-  } else if (row.has(agent)) {
-    row.delete(agent);
+    excludedAgents.add(agent);
+  } else if (excludedAgents.has(agent)) {
+    excludedAgents.delete(agent);
     p.tables.agents.openAgent(agent);
   }
 }

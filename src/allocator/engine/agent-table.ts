@@ -52,7 +52,7 @@ export function piecesOf(flags: number, amount: number): number {
 export class AgentTable {
   readonly kinds: number;
   /** One more than the highest number that an agent has had. */
-  private rows = 0;
+  private idLimit = 0;
   known = new Uint8Array(0);
   ordinal = new Float64Array(0);
   offerable = new Uint8Array(0);
@@ -125,7 +125,7 @@ export class AgentTable {
 
   private reserve(agent: number): void {
     const old = this.known.length;
-    this.rows = Math.max(this.rows, agent + 1);
+    this.idLimit = Math.max(this.idLimit, agent + 1);
     if (agent < old) return;
     const size = Math.max(64, old * 2, agent + 1);
     this.known = grown(Uint8Array, this.known, size);
@@ -389,10 +389,10 @@ export class AgentTable {
 
   /** Writes the agents that have at least this amount of a kind from `start` on; returns their end. */
   findWith(kind: number, amount: number, found: Int32Array, start: number): number {
-    const { rows } = this;
+    const { idLimit } = this;
     const column = this.free[kind]!;
     let end = start;
-    for (let agent = 0; agent < rows; agent++) {
+    for (let agent = 0; agent < idLimit; agent++) {
       // Without a branch: which agents have enough cannot be predicted.
       found[end] = agent;
       end += Number(column[agent]! >= amount);

@@ -163,7 +163,7 @@ export class Contention {
   private certainSlots(): number {
     const { slots } = this;
     const free = Math.min(slots.refine(), Number.MAX_SAFE_INTEGER);
-    const gaps = slots.pool.length * (slots.mostPerTask - 1);
+    const gaps = slots.countedAgents.length * (slots.mostPerTask - 1);
     const reserve = this.doOthersWait() ? free : gaps * this.competitors.length;
     return Math.max(free - reserve, Math.floor(free / 2));
   }

@@ -13,7 +13,7 @@ import { VisitOrder } from './visit-order.js';
 import type { EngineTables } from './tables.js';
 import type { Visit, VisitMaker } from './visit.js';
 
-/** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
+/** The candidates are narrowed after so many consecutive visits without a grant, then after twice as many. */
 const VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
 const WORTH_NARROWING = 64;

@@ -8,7 +8,7 @@ import { LotFlag } from './opcodes.js';
 
 /** Equal tasks that a client waits for. */
 export interface EngineRequest {
-  /** Row of exclusions; -1: none. */
+  /** Index of a set of excluded agents; -1: none. */
   readonly constraint: number;
   /** What one task needs. */
   readonly entries: readonly { readonly kind: number; readonly amount: number }[];

@@ -14,7 +14,7 @@ export class Reach {
   /** The agents, unless the reach is everywhere. */
   readonly agents = new AgentSet();
   private hasSpecial = false;
-  /** The rows of exclusions whose admitted agents were added. */
+  /** The sets of excluded agents whose admitted agents were added. */
   private readonly constraints = new Set<number>();
   /** The most of each kind that a uniform agent could offer to the current client, without and with headroom. */
   private readonly withinLimits: Float64Array;

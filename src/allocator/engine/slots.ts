@@ -18,7 +18,7 @@ export class Slots {
   /** The slots of the largest task. */
   mostPerTask = 1;
   /** The agents that `countFree` has counted. */
-  readonly pool: number[] = [];
+  readonly countedAgents: number[] = [];
   /** For each kind, the least that a task needs for one of its slots. */
   private readonly leastSize: Float64Array;
   /** Whether `refine` has found that the two sizes differ. */
@@ -58,19 +58,19 @@ export class Slots {
     const exclusions = [...constraints].flatMap((constraint) => excluded[constraint] ?? []);
 
     let free = 0;
-    this.pool.length = 0;
+    this.countedAgents.length = 0;
     for (let agent = 0; agent < agents.capacity && free < enough; agent++) {
       if (!agents.stocked.has(agent) || !agents.hasAtLeast(agent, this.size)) continue;
       if ((agents.bars[agent]! & lacks) !== 0 || exclusions.some((set) => set.has(agent))) continue;
 
       const slots = this.isDeclined(agent) ? 0 : this.fitting(agent, this.size, LotFlag.RESERVED);
-      if (slots > 0) this.pool.push(agent);
+      if (slots > 0) this.countedAgents.push(agent);
       free += slots;
     }
     return free;
   }
 
-  /** Sizes the slots by the scarcest kind. Returns the free slots of the pool, without the agents that need a mix. */
+  /** Sizes the slots by the scarcest kind. Returns the free slots of the `countedAgents` that need no mix. */
   refine(): number {
     this.bottleneck = this.findBottleneck();
     this.unit = 0;
@@ -79,7 +79,9 @@ export class Slots {
     this.hasShapes = this.size.some((amount, k) => amount !== this.leastSize[k]);
 
     let free = 0;
-    for (const agent of this.pool) if (!this.needsMix(agent)) free += this.fitting(agent, this.size, LotFlag.RESERVED);
+    for (const agent of this.countedAgents) {
+      if (!this.needsMix(agent)) free += this.fitting(agent, this.size, LotFlag.RESERVED);
+    }
     return free;
   }
 

@@ -8,7 +8,7 @@
  * A small table remembers recent values by their hashes. A new value is usually one of them if there are few different
  * ones, as with equal tasks. So these stay in the cache, and are unpacked once for all their offers.
  */
-import { BlockPool } from './block-pool.js';
+import { BlockArena } from './block-arena.js';
 import type { DescriptorTable } from './descriptors.js';
 import { LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
 import { addLots, containsLot, copyLot, lotEnd, subtractLots } from './packed-lots.js';
@@ -48,24 +48,24 @@ function hashOf(numbers: Float64Array, begin: number, end: number): number {
 export class ValueStore {
   /** The number of values that exist, besides `EMPTY`. */
   count = 0;
-  private readonly pool = new BlockPool(Float64Array);
+  private readonly arena = new BlockArena(Float64Array);
   /** For each slot a hash, then a value that had it. The table has no references, so the value may be gone. */
   private readonly recent = new Int32Array(2 * RECENT_VALUES);
   /** Results are written here first, since their length is not known before. */
   private draft = new Float64Array(64);
 
   constructor(readonly descriptors: DescriptorTable) {
-    this.setMark(this.pool.take(HEAD), -1);
+    this.setMark(this.arena.take(HEAD), -1);
   }
 
   /** The array with the lots of all values. It may move whenever a value is made. */
   get cells(): Float64Array {
-    return this.pool.cells;
+    return this.arena.cells;
   }
 
   /** The cells of all blocks, free or not. */
   get cellCount(): number {
-    return this.pool.size;
+    return this.arena.size;
   }
 
   /** The position of a value's first lot in `cells`. */
@@ -111,7 +111,7 @@ export class ValueStore {
     if (recent[slot] === hash && this.hasLots(recent[slot + 1]!, source, begin, end))
       return this.keep(recent[slot + 1]!);
 
-    const value = this.pool.take(HEAD + end - begin);
+    const value = this.arena.take(HEAD + end - begin);
     recent[slot] = hash;
     recent[slot + 1] = value;
 
@@ -136,7 +136,7 @@ export class ValueStore {
   drop(value: number): void {
     if (value === EMPTY || --this.cells[value + REFERENCES]! > 0) return;
 
-    this.pool.giveBack(value, HEAD + this.length(value));
+    this.arena.giveBack(value, HEAD + this.length(value));
     this.cells[value + LENGTH] = 0;
     this.count--;
   }

@@ -1,5 +1,5 @@
 /**
- * Blocks of numbers in one array, with reuse. Twin of native/core/block_pool.
+ * Blocks of numbers in one array, with reuse. Twin of native/core/block_arena.
  *
  * A block has a power of two of cells, and is known by its first cell. Free blocks of one size form a chain through
  * their first cells. The array may move whenever a block is taken.
@@ -18,7 +18,7 @@ export function sizeClassOf(count: number): number {
   return 32 - Math.clz32(count - 1);
 }
 
-export class BlockPool<Cells extends Int32Array | Float64Array> {
+export class BlockArena<Cells extends Int32Array | Float64Array> {
   cells: Cells;
   /** The cells of all blocks, free or not. */
   size = 0;

@@ -1,5 +1,5 @@
 /**
- * Blocks of numbers in one array, with reuse. Twin of src/allocator/engine/block-pool.ts.
+ * Blocks of numbers in one array, with reuse. Twin of src/allocator/engine/block-arena.ts.
  *
  * A block has a power of two of cells, and is known by its first cell. Free blocks of one size form a chain through
  * their first cells. The array may move whenever a block is taken.
@@ -26,9 +26,9 @@ inline int sizeClassOf(size_t count) {
 }
 
 template <typename Cell>
-class BlockPool {
+class BlockArena {
  public:
-  BlockPool() { firstFree_.fill(NONE); }
+  BlockArena() { firstFree_.fill(NONE); }
 
   Cell* cells() { return cells_.data(); }
   const Cell* cells() const { return cells_.data(); }
