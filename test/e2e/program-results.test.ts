@@ -130,6 +130,20 @@ test('a linked package is fetched without its secrets and ignored files', { skip
   assert.deepEqual(filesWith('LINKED-SECRET'), []);
 });
 
+test('the defaults of a linked package travel, and a warning names its secrets', { skip }, async () => {
+  install('settings', "module.exports = require('fs').readdirSync(__dirname).sort();", {}, 'settings');
+  const travelling = ['.env.defaults', '.env.local.example', 'index.js', 'package.json'];
+  for (const name of ['.env.defaults', '.env.local.example', '.env.production']) {
+    project.write({ [`settings/${name}`]: 'PAGE=50' });
+  }
+  project.write({ 'settings.cjs': 'module.exports = (name) => require(name);' });
+  symlinkSync('../settings', join(project.directory, 'node_modules/settings'));
+
+  const ended = await runWith({}, [JSON.stringify(['settings.cjs', 'settings'])], 'main.mjs');
+  assert.deepEqual(resultOf(ended).there, travelling);
+  assert.match(ended.stderr, /settings\/\.env\.production" is not sent, because it may hold credentials/);
+});
+
 test('the path of a script moves no module, and sends no package until it is started', { skip }, async () => {
   install('large', "module.exports = 'ONLY-OF-THE-SCRIPT';");
   project.write({ 'site/tool.js': "console.log(require('large').length);" });

@@ -10,16 +10,29 @@ import { packageOf } from './package-folders.js';
 
 /** The files and folders in which tools keep credentials. */
 const SECRET =
-  /^(?:\.env(?:\.(?![cm]?[jt]s$).+)?|\.(?:envrc|npmrc|yarnrc\.yml|netrc|pgpass|git-credentials|ssh|aws)|id_(?:rsa|ecdsa|ed25519)|.+\.(?:p12|pfx))$/;
+  /^(?:\.env(?:\..+)?|\.(?:envrc|npmrc|yarnrc\.yml|netrc|pgpass|git-credentials|ssh|aws)|id_(?:rsa|ecdsa|ed25519)|.+\.(?:p12|pfx))$/;
+/** Code, and the templates and defaults that projects commit. */
+const PUBLIC_ENV = /^\.env\.(?:[cm]?[jt]s|(?:.+\.)?(?:defaults?|dist|example|sample|schema|template))$/;
+
+const reported = new Set<string>();
 
 /** Of a file in a linked package, which is a folder of the user's project. A link counts as its target, too. */
 function isSecret(folder: string, path: string): boolean {
   // Only the native form keeps names that are not UTF-8.
   const target = nameOf(realpathSync.native(pathOf(path), 'buffer'));
   const names = [path, target].flatMap((one) => relative(folder, one).split(sep));
-  if (names.some((name) => SECRET.test(name))) return true;
+  if (names.some((name) => SECRET.test(name) && !PUBLIC_ENV.test(name))) return true;
 
   return /\.(?:pem|key)$/.test(path) && readFileSync(pathOf(path), 'latin1').includes('PRIVATE KEY-----');
+}
+
+/** Loaders such as dotenv ignore a missing file, so its absence would change results without a word. */
+function reportSecret(path: string): void {
+  if (reported.has(path)) return;
+
+  reported.add(path);
+  const hint = 'if your code needs its values, pass them as variables or options; else name it in .meteignore';
+  process.emitWarning(`${JSON.stringify(path)} is not sent, because it may hold credentials; ${hint}`, 'MeteWarning');
 }
 
 /** `place`: its path, which begins with `node_modules/`. Throws MeteError INVALID_ARGUMENT. */
@@ -38,7 +51,10 @@ export function* filesOfPackage(folder: string, place: string): Generator<TreeEn
 
   try {
     for (const entry of walk.entriesOf(folder, place)) {
-      if (entry.kind === 'file' && !(isLinked && isSecret(folder, entry.path))) yield entry;
+      if (entry.kind !== 'file') continue;
+
+      if (isLinked && isSecret(folder, entry.path)) reportSecret(entry.path);
+      else yield entry;
     }
   } catch (cause) {
     throw invalid('package', folder, errorMessage(cause), 'check its permissions, or install it again', cause);
