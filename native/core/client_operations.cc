@@ -77,6 +77,7 @@ void removeClient(Operands& p) {
   const int node = p.tables.roles.clients[client].node;
   p.tables.roles.removeClient(client);
   p.tables.demands.drop(client);
+  p.tables.demands.declined.erase(client);
   p.tables.ready.updateNode(node);
   p.tables.ready.updateClient(client);
 }
@@ -107,6 +108,15 @@ void setDemand(Operands& p) {
 
 void markGang(Operands& p) {
   p.tables.demands.markGang(p.client());
+}
+
+void setDeclined(Operands& p) {
+  const int client = p.client();
+  if (p.smallInteger(0, 2) == 1) {
+    p.tables.demands.declined.insert(client);
+  } else {
+    p.tables.demands.declined.erase(client);
+  }
 }
 
 void setRoom(Operands& p) {
@@ -175,6 +185,7 @@ constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::ALLOW_OVERDRAFT, allowOverdraft},
     {Op::SET_DEMAND, setDemand},
     {Op::MARK_GANG, markGang},
+    {Op::SET_DECLINED, setDeclined},
     {Op::SET_MOST_GRANTS, setMostGrants},
     {Op::SET_MINIMUM, setMinimum},
     {Op::HOLD, hold},

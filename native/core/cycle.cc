@@ -145,6 +145,7 @@ void Cycle::runStage(double run, int stage) {
 
   if (isMatched_) {
     matching_.run(stage, salt, agent, mostGrants > 0 ? mostGrants - tables_.grants.count() : SIZE_MAX);
+    reopened_.insert(reopened_.end(), matching_.kept.begin(), matching_.kept.end());
     agent = isOver(stage) ? -1 : firstAgent(stage, salt);
   }
   visitAgents(agent, run, stage);
@@ -162,6 +163,8 @@ METE_NOINLINE METE_FLATTEN void Cycle::visitAgents(int first, double run, int st
   size_t vainVisits = 0;
   size_t narrowAt = VAIN_VISITS;
   for (int agent = first; agent >= 0; agent = isOver(stage) ? -1 : order_.next()) {
+    if (isMatched_ && matching_.kept.contains(agent)) continue;
+
     prefetchLater();
     vainVisits = visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
     if (vainVisits < narrowAt || !options_.incremental) continue;

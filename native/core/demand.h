@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <unordered_set>
 #include <vector>
 
 #include "core/agent_table.h"
@@ -63,6 +64,8 @@ class DemandTable {
  public:
   /** Number of clients that state a demand. */
   int count = 0;
+  /** Clients that have declined an offer for their demand, and have got none since. */
+  std::unordered_set<int> declined;
 
   bool states(int client) const { return static_cast<size_t>(client) < byClient_.size() && byClient_[client].isStated; }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct Descriptor {
 
 class DescriptorTable {
  public:
+  /** The roles for which a resource was ever reserved. */
+  std::unordered_set<int> reservedRoles;
+
   int size() const { return static_cast<int>(list_.size()); }
 
   /** `number` is a double, as in a packed lot. */
@@ -38,6 +42,7 @@ class DescriptorTable {
 
   /** The key orders the lots of a value, as words in a dictionary. A variant has that of its identity. */
   void add(const Descriptor descriptor, std::vector<double> key) {
+    if (descriptor.role >= 0) reservedRoles.insert(descriptor.role);
     list_.push_back(descriptor);
     keys_.push_back(std::move(key));
   }

@@ -15,8 +15,9 @@
 
 namespace mete {
 
-/** In place of a family: the candidates of all families. */
+/** In place of a family: the candidates of all families, and those that may have reservations. */
 inline constexpr int ALL_FAMILIES = -2;
+inline constexpr int RESERVED_AGENTS = -3;
 
 inline constexpr int NO_AGENT = -1;
 
@@ -35,7 +36,7 @@ class FamilyLists {
 
   /** The agent at a position of a family's list; `NO_AGENT` after the last one. */
   int at(int family, size_t position) {
-    const std::vector<int32_t>& list = family == ALL_FAMILIES ? all_ : byFamily_[family];
+    const std::vector<int32_t>& list = family >= 0 ? byFamily_[family] : family == ALL_FAMILIES ? all_ : reserved_;
     while (position >= list.size()) {
       if (!extend()) return NO_AGENT;
     }
@@ -61,6 +62,7 @@ class FamilyLists {
 
     for (const int32_t agent : all_) byFamily_[agents_.families.of(agent)].clear();
     all_.clear();
+    reserved_.clear();
   }
 
  private:
@@ -79,6 +81,7 @@ class FamilyLists {
 
     all_.push_back(agent);
     byFamily_[agents_.families.of(agent)].push_back(agent);
+    if (!agents_.isUniform(agent)) reserved_.push_back(agent);
     wanted_++;
   }
 
@@ -86,6 +89,7 @@ class FamilyLists {
   VisitOrder& order_;
   const Visit& visit_;
   std::vector<int32_t> all_;
+  std::vector<int32_t> reserved_;
   std::vector<std::vector<int32_t>> byFamily_;
   /** The number of listed agents on which a task may still fit. */
   size_t wanted_ = 0;

@@ -2,6 +2,7 @@
 #include "core/matching.h"
 
 #include <algorithm>
+#include <numeric>
 #include <span>
 
 #include "core/inlining.h"
@@ -76,6 +77,7 @@ void Matching::begin(int stage, int firstAgent) {
   hasNarrowed_ = false;
   pieces_.clear();
   tasks_.clear();
+  if (!kept.empty()) kept = {};
   if (!leftPieces_.empty()) leftPieces_ = {};
   sides_.assign(tables_.agents.families.list.size(), 0);
 
@@ -161,35 +163,67 @@ bool Matching::placesTask(Search& search, const TaskRequest& request) {
   if (search.family == NO_FAMILY) enterNextFamily(search, ratio);
 
   while (search.family != NO_FAMILY && mayReachAny()) {
-    const int family = search.family;
-    const double familyRatio = families.list[family].ratio;
-    const int side = ratio < familyRatio ? LOWER_SIDE : ratio > familyRatio ? HIGHER_SIDE : 0;
-    const int sides = sides_[family] | side;
-
-    if (families.mayFit(family, request) && placesInFamily(search, request, sides == BOTH_SIDES)) {
-      sides_[family] = sides;
-      return true;
-    }
+    if (search.family < 0 ? placesInList(search, request, false) : placesInFamily(search, request, ratio)) return true;
     enterNextFamily(search, ratio);
   }
   return false;
 }
 
+/** A request tries the reservations of its role, and then the families; after a decline, all agents instead. */
 void Matching::enterNextFamily(Search& search, double ratio) const {
-  search.family = tables_.agents.families.next(ratio, search.family);
   search.untouchedAt = 0;
   search.anyAt = 0;
+
+  if (search.family == NO_FAMILY && mayHaveReservations(search.client)) {
+    search.family = RESERVED_AGENTS;
+  } else if (search.family == ALL_FAMILIES) {
+    search.family = NO_FAMILY;
+  } else if (tables_.demands.declined.contains(search.client)) {
+    search.family = ALL_FAMILIES;
+  } else {
+    search.family = tables_.agents.families.next(ratio, std::max(search.family, NO_FAMILY));
+  }
+}
+
+bool Matching::mayHaveReservations(int client) const {
+  const RoleTable& roles = tables_.roles;
+  for (int role = roles.clients[client].role; role >= 0; role = roles.roles[role].parentRole) {
+    if (tables_.values.descriptors.reservedRoles.contains(role)) return true;
+  }
+  return false;
+}
+
+/** Whether the agent has a resource left that the request needs, and that is reserved for the client's role. */
+bool Matching::hasReservation(int client, const TaskRequest& request, int agent) const {
+  const RoleTable& roles = tables_.roles;
+  return std::ranges::any_of(tables_.agents.lots(agent), [&](const EngineLot& lot) {
+    const bool isNeeded = lot.amount > 0 && (lot.flags & NOT_FOR_TASKS) == 0 && needOf(request, lot.kind) > 0;
+    return isNeeded && lot.role >= 0 && roles.mayUse(roles.clients[client].role, lot.role);
+  });
+}
+
+bool Matching::placesInFamily(Search& search, const TaskRequest& request, double ratio) {
+  const FamilyTable& families = tables_.agents.families;
+  const int family = search.family;
+  const double familyRatio = families.list[family].ratio;
+  const int side = ratio < familyRatio ? LOWER_SIDE : ratio > familyRatio ? HIGHER_SIDE : 0;
+  const int sides = sides_[family] | side;
+  if (!families.mayFit(family, request) || !placesInList(search, request, sides == BOTH_SIDES)) return false;
+
+  sides_[family] = sides;
+  return true;
 }
 
 /**
  * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
  * complementary tasks fill an agent only together, so these share agents, unless they need ports.
  */
-bool Matching::placesInFamily(Search& search, const TaskRequest& request, bool areComplementary) {
+bool Matching::placesInList(Search& search, const TaskRequest& request, bool areComplementary) {
   const AgentTable& agents = tables_.agents;
   const int family = search.family;
-  const bool isLastInFamily = search.last != NO_PIECE && agents.families.of(pieces_[search.last].agent) == family;
-  if (isLastInFamily && stepsOn(search, &request, pieces_[search.last].agent)) return true;
+  const int last = search.last == NO_PIECE ? NO_AGENT : pieces_[search.last].agent;
+  const bool isLastListed = last != NO_AGENT && (family < 0 || agents.families.of(last) == family);
+  if (isLastListed && stepsOn(search, &request, last)) return true;
 
   const auto isScalar = [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] == 0; };
   const bool sharesAgents = areComplementary && std::ranges::all_of(request.entries, isScalar);
@@ -211,6 +245,7 @@ bool Matching::placesInFamily(Search& search, const TaskRequest& request, bool a
 bool Matching::stepsOn(Search& search, const TaskRequest* request, int agent) {
   if (request != nullptr && !tables_.agents.hasRoomFor(agent, *request)) return false;
   if (!reach_.has(agent) || !visit_.isWanted(agent)) return false;
+  if (search.family == RESERVED_AGENTS && !hasReservation(search.client, *request, agent)) return false;
 
   const int piece = pieceOn(search, agent);
   const bool mayStart = piece != NO_PIECE || search.pieces < tables_.ready.grantsLeft(search.client);
@@ -260,8 +295,12 @@ void Matching::grantPieces(size_t mostGrants) {
 
     const std::span<TaskRequest> requests = demands.of(client);
     for (size_t r = 0; r < requests.size(); r++) requests[r].portion = tasks_[tasksAt + r];
+    const double wanted = requests.empty() ? 0 : demands.wantedBy(client);
     visit_.grantPortions(agent, client);
     for (TaskRequest& request : requests) request.portion = 0;
+
+    const double booked = std::reduce(tasks_.data() + tasksAt, tasks_.data() + tasksAt + requests.size());
+    if (booked > 0 && wanted - demands.wantedBy(client) < booked) kept.insert(agent);
 
     // The rest of a closed agent may now suit a client that has declined the whole.
     tables_.agents.openAgent(agent);

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "core/candidates.h"
@@ -28,6 +29,12 @@ class Matching {
 
   Matching(const Matching&) = delete;
   Matching& operator=(const Matching&) = delete;
+
+  /**
+   * The agents on which the last matching could not grant all of a piece, since an earlier piece has got all ports. The
+   * stage does not visit them, so the room stays free until the unused ports return.
+   */
+  std::unordered_set<int> kept;
 
   /** Whether families count in the cycle that begins. */
   bool applies();
@@ -72,7 +79,10 @@ class Matching {
   bool takesAgent(Search& search);
   bool placesTask(Search& search, const TaskRequest& request);
   void enterNextFamily(Search& search, double ratio) const;
-  bool placesInFamily(Search& search, const TaskRequest& request, bool areComplementary);
+  bool mayHaveReservations(int client) const;
+  bool hasReservation(int client, const TaskRequest& request, int agent) const;
+  bool placesInFamily(Search& search, const TaskRequest& request, double ratio);
+  bool placesInList(Search& search, const TaskRequest& request, bool areComplementary);
   bool mayReachAny() const { return reach_.isEverywhere || reach_.agents.size() > 0; }
   bool stepsOn(Search& search, const TaskRequest* request, int agent);
   int pieceOn(const Search& search, int agent) const;

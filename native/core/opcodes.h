@@ -66,8 +66,9 @@ struct Op {
     SET_FAMILIES = 62,
     SET_AGENT_FAMILY = 63,
     STAGE_GRANTED = 64,
+    SET_DECLINED = 65,
     /** One more than the last code. */
-    END = 65,
+    END = 66,
   };
 };
 

@@ -226,6 +226,7 @@ class BytePlayer {
         }
         break;
       case Op::SET_AGENT_FAMILY:
+      case Op::SET_DECLINED:
         writeNumbers(2, 0);
         break;
       default:

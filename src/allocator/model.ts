@@ -271,6 +271,8 @@ export interface Client extends WindowedClient {
   readonly node: TreeNode;
   /** What it waits for; null: it states nothing. */
   demand: readonly RequestRecord[] | null;
+  /** Whether an offer for its demand came back unused, and it has got none since. */
+  hasDeclined: boolean;
   /** The first request with wanted tasks, if it is a gang. */
   gang: Gang | null;
   /** Within the role; 0 without stated demand. */

@@ -65,11 +65,12 @@ test('a task tries the family with the nearest ratio first, by factor and not by
   assert.deepEqual(nearestFirst([], 1), []);
 });
 
-test('a large agent is rare if it is the only one, or one of less than a twentieth', () => {
+test('a large agent is rare if it is the only one, one of a handful, or of less than a twentieth', () => {
   const [usual, large] = [size(16, 64 * GB), size(16, 1024 * GB)];
   const isRare = (others, count) => familiesIn([others, usual], [count, large]).isRareAndLarge(large);
 
   assert.deepEqual([isRare(1, 1), isRare(2, 2), isRare(96, 4), isRare(95, 5)], [true, false, true, false]);
+  assert.deepEqual([isRare(9, 2), isRare(8, 2), isRare(30, 4), isRare(30, 5)], [true, false, true, false]);
   assert.equal(isRare(0, 1), false);
   assert.equal(familiesIn([1, usual], [99, large]).isRareAndLarge(usual), false);
 });

@@ -117,6 +117,37 @@ for (const { name, factory } of ENGINES) {
     assert.equal(cluster(twoFamilies, { ...BUILDS, gang: true, count: 100 }, CACHES).tasks()[0], 100);
   });
 
+  test(`reservations come before families (${name})`, () => {
+    const one = cluster(
+      [...twoFamilies, ...agentsOf([10, 'cpus(builds):32;mem(builds):524288'])],
+      { ...BUILDS, count: 80 },
+      CACHES,
+    );
+    assert.equal(one.tasks()[0], 80);
+    assert.ok(placesOf(one, 0).every((agent) => agent >= 100));
+  });
+
+  test(`a framework that declines its nearest family gets another, also after a fork (${name})`, () => {
+    let { allocator } = cluster(twoFamilies, { ...BUILDS, count: 1 }, { role: 'busy', task: { cpus: 65 } });
+    const places = times(12, (second) => {
+      const [{ agentId, resources }] = allocator.allocate(1000 * second).offers;
+      allocator.recoverResources('f0', agentId, 'builds', resources, { refuseSeconds: 0 });
+      allocator = allocator.fork();
+      return Number(agentId.slice(1));
+    });
+    assert.ok(places[0] < 50 && places.some((agent) => agent >= 50), places.join());
+  });
+
+  test(`tasks without ports do not take the share of those that wait for ports (${name})`, () => {
+    const agents = agentsOf([1, `${MANY_CPUS};ports:[1-100]`], [1, 'cpus:1;mem:4096']);
+    const web = { ...BUILDS.task, ports: 1 };
+    const one = cluster(agents, { role: 'a', task: web }, { role: 'b', task: web }, { role: 'c', task: web }, BUILDS);
+    assert.deepEqual(one.tasks(), [4, 0, 0, 4]);
+
+    one.allocator.recoverResources('f0', 'a0', 'a', res('ports:[5-100]'), { refuseSeconds: 5 });
+    assert.deepEqual(one.tasks(), [4, 4, 0, 4]);
+  });
+
   test(`an odd machine does not part complementary tasks (${name})`, () => {
     const agents = agentsOf([100, 'cpus:9;mem:18432'], [1, 'cpus:0.5;mem:8192']);
     const tasks = cluster(

@@ -28,6 +28,8 @@ import type { Situation } from './witness.js';
 class Cycle {
   readonly offers: Offer[] = [];
   grants = 0;
+  /** The clients that have got a grant. */
+  readonly served: Client[] = [];
   /** Quota consumption of top-level roles, including their subroles. */
   consumed = new Map<string, Amounts>();
   /** The sum of unmet guarantees. */
@@ -173,6 +175,7 @@ class Cycle {
     this.state.give(agent, framework.id, role, resources);
     this.state.windows.take(framework, role);
     this.grants++;
+    this.served.push({ framework, role });
     const shared = this.sharedOffered.get(agent.id) ?? Resources.EMPTY;
     this.sharedOffered.set(agent.id, shared.plus(shareable));
     const gang = gangOf(this.state, framework, role);
@@ -223,10 +226,10 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   const isMatched = areFamiliesInUse(cycle);
   for (const stage of [1, 2]) {
     const salt = stageSalt(state.settings.seed, state.runs, stage);
-    if (isMatched) match(cycle, stage, salt);
+    const kept = isMatched ? match(cycle, stage, salt) : [];
 
     const contention = new Contention(cycle, stage, salt);
-    for (const agent of agentsToVisit(state, salt)) {
+    for (const agent of agentsToVisit(state, salt).filter((one) => !kept.includes(one))) {
       if (cycle.grants >= state.settings.offersPerRun) break;
 
       const wouldTake = (client: Client, at: number): boolean => choose(cycle, client, agent, at) !== null;
@@ -240,12 +243,13 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
       }
     }
   }
+  for (const { framework, role } of cycle.served) framework.declinedRoles.delete(role);
   if (cycle.isLowerOpen) state.gangs.isMore = true;
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
 }
 
-/** Matches tasks to agents in a dry run, and grants the pieces. */
-function match(cycle: Cycle, stage: number, salt: number): void {
+/** Matches tasks to agents in a dry run, and grants the pieces. Returns the agents of those that fell short. */
+function match(cycle: Cycle, stage: number, salt: number): OracleAgent[] {
   const { state } = cycle;
   const agents = agentsToVisit(state, salt);
   const atStart = new Map(agents.map((agent) => [agent, agent.available]));
@@ -259,16 +263,20 @@ function match(cycle: Cycle, stage: number, salt: number): void {
   const pieces = matching.run(stage, salt, (role) => stage === 2 || wantsGuarantees(cycle, role));
   dryRun.rollBack();
 
+  const kept: OracleAgent[] = [];
   for (const { client, agent, tasks } of pieces) {
     if (cycle.grants >= state.settings.offersPerRun) break;
 
     const choice = choose(cycle, client, agent, stage, cycle.divisible.includes(client) ? tasks : undefined);
+    const sum = (counts) => counts.reduce((all, count) => all + count, 0);
+    if (cycle.divisible.includes(client) && sum(choice?.tasks ?? []) < sum(tasks)) kept.push(agent);
     if (choice === null) continue;
 
     state.note('task matched to a family');
     cycle.grant(client.framework, client.role, agent, choice);
     cycle.consume(client.role, choice);
   }
+  return kept;
 }
 
 interface MatchedStep {

@@ -35,12 +35,12 @@ export function nearestFamilies(families, task) {
   return families.toSorted((a, b) => distanceOf(a) - distanceOf(b) || a.ratio - b.ratio);
 }
 
-/** Whether it is the only one, or one of less than a twentieth, to have about as many cpus, or as much memory. */
+/** Whether few have about as many cpus, or as much memory: one, under a twentieth, or up to four and under a fifth. */
 export function isRareAndLarge(agent, agents) {
   const others = agents.filter(({ hasGpus }) => !hasGpus);
   const isRareIn = (name) => {
     const { length } = others.filter((other) => 1.5 * other[name] >= agent[name]);
-    return length < others.length && (length === 1 || 20 * length < others.length);
+    return length < others.length && (length === 1 || (length <= 4 ? 5 : 20) * length < others.length);
   };
   return !agent.hasGpus && (isRareIn('cpus') || isRareIn('mem'));
 }

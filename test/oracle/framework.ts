@@ -27,7 +27,9 @@ export class OracleFramework {
   offerFilters: OfferFilter[] = [];
   inverseOfferFilters: InverseOfferFilter[] = [];
   /** What it waits for, by role; in other roles it states nothing. */
-  demands: ReadonlyMap<string, OracleDemand> = new Map();
+  private stated: ReadonlyMap<string, OracleDemand> = new Map();
+  /** The roles in which an offer for its demand came back unused, and it has got none since. */
+  readonly declinedRoles = new Set<string>();
   private capabilities: ReadonlySet<string> = new Set();
   /** Minimum offers set by the framework, by role. */
   private minimums: ReadonlyMap<string, readonly Amounts[]> = new Map();
@@ -38,6 +40,15 @@ export class OracleFramework {
     active: boolean,
   ) {
     this.active = active;
+  }
+
+  get demands(): ReadonlyMap<string, OracleDemand> {
+    return this.stated;
+  }
+
+  set demands(demands: ReadonlyMap<string, OracleDemand>) {
+    this.stated = demands;
+    for (const role of this.declinedRoles) if (!demands.has(role)) this.declinedRoles.delete(role);
   }
 
   /** Applies an update, except for roles and suppressed roles. */

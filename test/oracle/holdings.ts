@@ -69,6 +69,7 @@ export function recoverResources(
   };
   if (isUnused && demand !== undefined && wantAgain(demand, agent, resources, heldBack)) {
     state.note('tasks wanted again');
+    framework.declinedRoles.add(role);
     refresh(state, framework, role);
   }
   if (agent === undefined) return;

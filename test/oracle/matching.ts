@@ -1,4 +1,5 @@
 /** The matching of tasks to families (docs/internals/allocator/families.md): who takes the next step, and where. */
+import { isForTasks } from './demand.js';
 import { familiesOf, isBusy, isRareAndLarge, nearestFamilies } from './families.js';
 
 function sizesOf(state) {
@@ -73,19 +74,29 @@ export class Matching {
       const demand = client.framework.demands.get(client.role);
       const open = demand === undefined ? [] : cycle.openTasks(client, null);
       const isDivisible = cycle.divisible.includes(client);
-      const untried = isDivisible ? demand.map((request) => this.placesFor(request)) : [...this.agents];
+      const untried = isDivisible ? demand.map((request) => this.placesFor(client, request)) : [...this.agents];
       searches.set(key, { client, demand, isDivisible, open, left: [...open], untried, last: null, isOver: false });
     }
     return searches.get(key);
   }
 
-  /** The families in the order in which the request tries them, each with the agents that it has not tried. */
-  private placesFor({ resources }) {
+  /** The groups of agents in the order in which the request tries them, each with those that it has not tried. */
+  private placesFor({ framework, role }, { resources }) {
     const task = { cpus: resources.get('cpus') ?? 0, mem: resources.get('mem') ?? 0 };
     const ratio = task.mem === 0 ? 2 ** -60 : task.cpus === 0 ? 2 ** 60 : task.mem / task.cpus;
-    return this.tiers
-      .flatMap((families) => nearestFamilies(families, task))
-      .map((family) => ({ family, ratio, untouched: [...family.agents], any: [...family.agents] }));
+    const isReserved = (lot) =>
+      lot.descriptor.reservedRole !== null && isForTasks(lot) && resources.has(lot.descriptor.name);
+    const all = { ratio, agents: this.agents, taskRatios: [] };
+    const reserved = { ...all, admits: (agent) => agent.available.allocatableTo(role).lots.some(isReserved) };
+    const families = framework.declinedRoles.has(role)
+      ? [all]
+      : this.tiers.flatMap((tier) => nearestFamilies(tier, task));
+    return [reserved, ...families].map((family) => ({
+      family,
+      ratio,
+      untouched: [...family.agents],
+      any: [...family.agents],
+    }));
   }
 
   private takeAgent(search) {
@@ -109,7 +120,8 @@ export class Matching {
   }
 
   private placeInFamily(search, request, { family, ratio, untouched, any }, most) {
-    if (family.agents.includes(search.last) && this.stepOn(search, search.last, most)) return true;
+    const stepOn = (agent) => family.admits?.(agent) !== false && this.stepOn(search, agent, most);
+    if (family.agents.includes(search.last) && stepOn(search.last)) return true;
 
     const ratios = [ratio, ...family.taskRatios];
     const areComplementary = ratios.some((one) => one < family.ratio) && ratios.some((one) => one > family.ratio);
@@ -117,10 +129,10 @@ export class Matching {
       agent.total.lots.some(({ descriptor }) => descriptor.type !== 'SCALAR' && request.resources.has(descriptor.name));
     while (untouched.length > 0 && (!areComplementary || this.cycle.state.agentsInOrder().some(needsItems))) {
       const agent = untouched.shift();
-      if (!this.pieces.some((piece) => piece.agent === agent) && this.stepOn(search, agent, most)) return true;
+      if (!this.pieces.some((piece) => piece.agent === agent) && stepOn(agent)) return true;
     }
 
-    while (any.length > 0) if (this.stepOn(search, any.shift(), most)) return true;
+    while (any.length > 0) if (stepOn(any.shift())) return true;
     return false;
   }
 

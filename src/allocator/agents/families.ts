@@ -27,6 +27,9 @@ const LARGE = 1.5;
  * used last, the tasks that they suit would strand a quarter of the cpus elsewhere.
  */
 const RARE = 20;
+/** In a small cluster, up to so many agents are rare too, if they are fewer than one in so many. */
+const HANDFUL = 4;
+const RARE_HANDFUL = 5;
 
 /** Bounds that give a ratio to sizes without cpus or without memory. */
 const LOWEST_RATIO = 2 ** -60;
@@ -106,7 +109,8 @@ export class Families {
 /** The largest amount of a resource that remains when the rare agents with the most of it are left out. */
 function commonAmount(agents: readonly (readonly [Size, number])[], name: keyof Size): number {
   const count = agents.reduce((sum, [, equal]) => sum + equal, 0);
-  let rare = Math.max(1, Math.ceil(count / RARE) - 1);
+  const handful = Math.min(HANDFUL, Math.ceil(count / RARE_HANDFUL) - 1);
+  let rare = Math.max(1, handful, Math.ceil(count / RARE) - 1);
 
   for (const [size, equal] of agents.toSorted(([a], [b]) => b[name] - a[name])) {
     rare -= equal;

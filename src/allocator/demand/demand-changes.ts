@@ -2,7 +2,7 @@
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import { releaseRequestMask } from '../filters/exclusion-masks.js';
-import { countTasks, isPlanned, sendDemand } from './demand.js';
+import { countTasks, isPlanned, sendDemand, setDeclined } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import { assignIdentities } from '../scheduler/requests/identities.js';
@@ -17,6 +17,7 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   assignIdentities(state, client, demand ?? []);
   if (demand?.some(({ identity }) => identity !== undefined) === true) state.scheduler.clients.add(client);
   client.demand = demand;
+  if (demand === null) setDeclined(state, client, false);
   state.clients.refresh(client);
   refreshGang(state, client);
   sendDemand(state, client);
@@ -62,6 +63,7 @@ export function wantAgain(
     any = true;
   }
   if (!any) return;
+  if (!client.demand.every(isPlanned)) setDeclined(state, client, true);
   refreshGang(state, client);
   sendDemand(state, client);
 }

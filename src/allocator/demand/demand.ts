@@ -73,6 +73,15 @@ export function encodeRequest(
   return { constraint, wanted, entries };
 }
 
+/**
+ * A framework may refuse the agents of its nearest family, for reasons that it has not stated. So after a decline, its
+ * next offers may be on any agent.
+ */
+export function setDeclined({ program }: AllocatorState, client: Client, hasDeclined: boolean): void {
+  if (client.hasDeclined !== hasDeclined) program.setDeclined(client.index, hasDeclined);
+  client.hasDeclined = hasDeclined;
+}
+
 /** Sends demands again that named unknown resources, if there are new kinds. */
 export function sendAwaiting(state: AllocatorState): void {
   for (const [client, kinds] of state.awaitingKinds) {

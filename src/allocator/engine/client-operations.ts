@@ -70,6 +70,7 @@ function removeClient(p: Operands): void {
   const node = p.tables.roles.clientNode[client]!;
   p.tables.roles.removeClient(client);
   p.tables.demands.set(client, undefined);
+  p.tables.demands.declined.delete(client);
   p.tables.ready.updateNode(node);
   p.tables.ready.updateClient(client);
 }
@@ -93,6 +94,13 @@ function setDemand(p: Operands): void {
 
 function markGang(p: Operands): void {
   p.tables.demands.markGang(p.client());
+}
+
+function setDeclined(p: Operands): void {
+  const { declined } = p.tables.demands;
+  const client = p.client();
+  if (p.integer(0, 2) === 1) declined.add(client);
+  else declined.delete(client);
 }
 
 function setRoom(p: Operands): void {
@@ -157,6 +165,7 @@ export const CLIENT_OPERATIONS: Handlers = [
   [Op.ALLOW_OVERDRAFT, allowOverdraft],
   [Op.SET_DEMAND, setDemand],
   [Op.MARK_GANG, markGang],
+  [Op.SET_DECLINED, setDeclined],
   [Op.SET_MOST_GRANTS, setMostGrants],
   [Op.SET_MINIMUM, setMinimum],
   [Op.HOLD, hold],

@@ -158,6 +158,7 @@ export class Cycle {
     if (this.isMatched) {
       const { grants } = this.tables;
       this.matching.run(stage, salt, agent, this.mostGrants > 0 ? this.mostGrants - grants.count : Infinity);
+      for (const kept of this.matching.kept) this.reopened.push(kept);
       agent = this.isOver(stage) ? -1 : this.firstAgent(stage, salt);
     }
     this.visitAgents(agent, run, stage);
@@ -175,6 +176,8 @@ export class Cycle {
     let vainVisits = 0;
     let narrowAt = VAIN_VISITS;
     for (let agent = first; agent >= 0; agent = this.isOver(stage) ? -1 : order.next()) {
+      if (this.isMatched && this.matching.kept.has(agent)) continue;
+
       vainVisits = this.visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
       if (vainVisits < narrowAt || !this.options.incremental) continue;
 

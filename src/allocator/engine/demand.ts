@@ -53,6 +53,8 @@ export class DemandTable {
   count = 0;
   /** Clients whose demand is a gang. A part of its tasks is of no use, so it is not divided. */
   private readonly gangs = new Set<number>();
+  /** Clients that have declined an offer for their demand, and have got none since. */
+  readonly declined = new Set<number>();
 
   states(client: number): boolean {
     return this.requests[client] !== undefined;

@@ -19,6 +19,13 @@ export interface EngineDescriptor {
 
 export class DescriptorTable {
   readonly list: EngineDescriptor[] = [];
+  /** The roles for which a resource was ever reserved. */
+  readonly reservedRoles = new Set<number>();
+
+  add(descriptor: EngineDescriptor): void {
+    this.list.push(descriptor);
+    if (descriptor.role >= 0) this.reservedRoles.add(descriptor.role);
+  }
 
   /** Negative if the lots of `a` come before those of `b`, and 0 if they combine. */
   compare(a: number, b: number): number {

@@ -11,8 +11,9 @@ interface Visit {
   isWanted(agent: number): boolean;
 }
 
-/** In place of a family: the candidates of all families. */
+/** In place of a family: the candidates of all families, and those that may have reservations. */
 export const ALL_FAMILIES = -2;
+export const RESERVED_AGENTS = -3;
 
 export const NO_AGENT = -1;
 
@@ -21,6 +22,7 @@ const WORTH_RENEWING = 64;
 
 export class FamilyLists {
   private readonly all: number[] = [];
+  private readonly reserved: number[] = [];
   private readonly byFamily: number[][] = [];
   /** The number of listed agents on which a task may still fit. */
   private wanted = 0;
@@ -42,7 +44,7 @@ export class FamilyLists {
 
   /** The agent at a position of a family's list; `NO_AGENT` after the last one. */
   at(family: number, position: number): number {
-    const list = family === ALL_FAMILIES ? this.all : this.byFamily[family]!;
+    const list = family >= 0 ? this.byFamily[family]! : family === ALL_FAMILIES ? this.all : this.reserved;
     while (position >= list.length) if (!this.extend()) return NO_AGENT;
     return list[position]!;
   }
@@ -65,6 +67,7 @@ export class FamilyLists {
 
     // Setting the lengths would release the storage of the lists.
     while (all.length > 0) this.byFamily[agents.families.of(all.pop()!)]!.pop();
+    while (this.reserved.length > 0) this.reserved.pop();
   }
 
   private extend(): boolean {
@@ -79,6 +82,7 @@ export class FamilyLists {
 
     this.all.push(agent);
     this.byFamily[this.agents.families.of(agent)]!.push(agent);
+    if (!this.agents.isUniform(agent)) this.reserved.push(agent);
     this.wanted++;
   }
 }

@@ -9,7 +9,7 @@ function defineDescriptor(p: Operands): void {
   if (p.id() !== list.length) p.fail('defines a descriptor out of turn');
 
   const original = p.integer(-1, list.length);
-  if (original >= 0) return void list.push(list[original]!);
+  if (original >= 0) return void p.tables.values.descriptors.add(list[original]!);
 
   const kind = p.integer(0, p.kinds);
   const flags = p.integer(0, 256);
@@ -17,7 +17,7 @@ function defineDescriptor(p: Operands): void {
   const unit = p.positive();
   const key: number[] = [];
   for (let count = p.count(); count > 0; count--) key.push(p.number());
-  list.push({ identity: list.length, kind, flags, role, unit, key });
+  p.tables.values.descriptors.add({ identity: list.length, kind, flags, role, unit, key });
 }
 
 function setAgentTotals(p: Operands): void {

@@ -8,9 +8,9 @@
  */
 import { BUSY_LOAD } from '../agents/families.js';
 import type { Candidates } from './candidates.js';
-import type { EngineRequest } from './demand.js';
+import { type EngineRequest, needOf, NOT_FOR_TASKS } from './demand.js';
 import type { EngineOptions } from './engine.js';
-import { ALL_FAMILIES, FamilyLists, NO_AGENT } from './family-lists.js';
+import { ALL_FAMILIES, FamilyLists, NO_AGENT, RESERVED_AGENTS } from './family-lists.js';
 import { NO_FAMILY } from './family-table.js';
 import { FirstClient, NO_CLIENT } from './first-client.js';
 import { Reach } from './reach.js';
@@ -51,6 +51,11 @@ interface Search {
 }
 
 export class Matching {
+  /**
+   * The agents on which the last matching could not grant all of a piece, since an earlier piece has got all ports. The
+   * stage does not visit them, so the room stays free until the unused ports return.
+   */
+  readonly kept = new Set<number>();
   private readonly lists: FamilyLists;
   private readonly first: FirstClient;
   private readonly reach: Reach;
@@ -121,6 +126,7 @@ export class Matching {
     this.laterPieces = 0;
     this.hasNarrowed = false;
     while (this.pieces.length > 0) this.pieces.pop();
+    if (this.kept.size > 0) this.kept.clear();
     if (this.leftPieces.size > 0) this.leftPieces.clear();
     for (let family = 0; family < this.tables.agents.families.list.length; family++) this.sides[family] = 0;
 
@@ -219,34 +225,64 @@ export class Matching {
 
     while (search.family !== NO_FAMILY && this.mayReachAny()) {
       const { family } = search;
-      const familyRatio = families.list[family]!.ratio;
-      const side = ratio < familyRatio ? Side.LOWER : ratio > familyRatio ? Side.HIGHER : 0;
-      const sides = this.sides[family]! | side;
-
-      if (families.mayFit(family, request) && this.placesInFamily(search, request, sides === Side.BOTH)) {
-        this.sides[family] = sides;
+      if (family < 0 ? this.placesInList(search, request, false) : this.placesInFamily(search, request, ratio))
         return true;
-      }
       this.enterNextFamily(search, ratio);
     }
     return false;
   }
 
+  /** A request tries the reservations of its role, and then the families; after a decline, all agents instead. */
   private enterNextFamily(search: Search, ratio: number): void {
-    search.family = this.tables.agents.families.next(ratio, search.family);
+    const { agents, demands } = this.tables;
+    const { client, family } = search;
     search.untouchedAt = 0;
     search.anyAt = 0;
+
+    if (family === NO_FAMILY && this.mayHaveReservations(client)) search.family = RESERVED_AGENTS;
+    else if (family === ALL_FAMILIES) search.family = NO_FAMILY;
+    else if (demands.declined.has(client)) search.family = ALL_FAMILIES;
+    else search.family = agents.families.next(ratio, Math.max(family, NO_FAMILY));
+  }
+
+  private mayHaveReservations(client: number): boolean {
+    const { roles, values } = this.tables;
+    for (let role = roles.clientRole[client]!; role >= 0; role = roles.parentRole[role]!) {
+      if (values.descriptors.reservedRoles.has(role)) return true;
+    }
+    return false;
+  }
+
+  /** Whether the agent has a resource left that the request needs, and that is reserved for the client's role. */
+  private hasReservation(client: number, request: EngineRequest, agent: number): boolean {
+    const { agents, roles } = this.tables;
+    return agents.lots(agent).some(({ amount, flags, kind, role }) => {
+      const isNeeded = amount > 0 && (flags & NOT_FOR_TASKS) === 0 && needOf(request, kind) > 0;
+      return isNeeded && role >= 0 && roles.mayUse(roles.clientRole[client]!, role);
+    });
+  }
+
+  private placesInFamily(search: Search, request: EngineRequest, ratio: number): boolean {
+    const { families } = this.tables.agents;
+    const { family } = search;
+    const familyRatio = families.list[family]!.ratio;
+    const side = ratio < familyRatio ? Side.LOWER : ratio > familyRatio ? Side.HIGHER : 0;
+    const sides = this.sides[family]! | side;
+    if (!families.mayFit(family, request) || !this.placesInList(search, request, sides === Side.BOTH)) return false;
+
+    this.sides[family] = sides;
+    return true;
   }
 
   /**
    * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
    * complementary tasks fill an agent only together, so these share agents, unless they need ports.
    */
-  private placesInFamily(search: Search, request: EngineRequest, areComplementary: boolean): boolean {
+  private placesInList(search: Search, request: EngineRequest, areComplementary: boolean): boolean {
     const { agents } = this.tables;
     const { family, last } = search;
-    const isLastInFamily = last !== null && agents.families.of(last.agent) === family;
-    if (isLastInFamily && this.stepsOn(search, request, last.agent)) return true;
+    const isLastListed = last !== null && (family < 0 || agents.families.of(last.agent) === family);
+    if (isLastListed && this.stepsOn(search, request, last.agent)) return true;
 
     const sharesAgents = areComplementary && request.entries.every(({ kind }) => agents.isNonScalar[kind] === 0);
     while (!sharesAgents && this.mayReachAny()) {
@@ -273,6 +309,7 @@ export class Matching {
     const { client, last } = search;
     if (request !== null && !agents.hasRoomFor(agent, request)) return false;
     if (!this.reach.has(agent) || !this.visit.isWanted(agent)) return false;
+    if (search.family === RESERVED_AGENTS && !this.hasReservation(client, request!, agent)) return false;
 
     const piece = last?.agent === agent ? last : this.leftPieces.get(client * AGENTS + agent);
     const mayStart = piece !== undefined || search.pieces < ready.grantsLeft(client);
@@ -314,8 +351,12 @@ export class Matching {
 
       const requests = demands.of(client);
       for (let r = 0; r < requests.length; r++) requests[r]!.portion = tasks[r]!;
+      const wanted = demands.wantedBy(client);
       this.visit.grantPortions(agent, client);
       for (const request of requests) request.portion = 0;
+
+      const booked = tasks.reduce((sum, count) => sum + count, 0);
+      if (wanted - demands.wantedBy(client) < booked) this.kept.add(agent);
 
       // The rest of a closed agent may now suit a client that has declined the whole.
       agents.openAgent(agent);

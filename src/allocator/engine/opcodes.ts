@@ -135,6 +135,8 @@ export const Op = {
   SET_AGENT_FAMILY: 63,
   /** The number of a value in the grants of the last cycle: as STAGE_VALUE, without a copy of its lots. */
   STAGE_GRANTED: 64,
+  /** client, 0 or 1: whether the client has declined an offer, so that families do not count for it. A new one has not. */
+  SET_DECLINED: 65,
 } as const;
 
 /** The results of `Op.RELEASE`. */

@@ -1,5 +1,5 @@
 /** Turns the grants of a cycle into rows of offers; the engine has booked them already. */
-import { countOffered, sendDemand } from '../demand/demand.js';
+import { countOffered, sendDemand, setDeclined } from '../demand/demand.js';
 import { keepPiece, refreshGang } from '../demand/gangs.js';
 import { priorityOf } from '../demand/priorities.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
@@ -20,6 +20,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
   const values = OfferedValue.ofCycle(ledger, state.run, count);
   const mayReachGang = new Set<Client>();
   const laterRows: RowsByAgent = new Map();
+  const decliners: Client[] = [];
   const firstRow = offers.count;
   offers.reserve(count);
 
@@ -33,6 +34,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
 
     if (client.demand !== null) {
       const tasks = countOffered(client.demand, amounts, valueEnd(amounts, grants[at + GrantField.OFFSET]!) + 1);
+      if (client.hasDeclined) decliners.push(client);
       if (client.gang?.collects === true) {
         keepPiece(client.gang, agents.ids[index]!, value.resources, tasks);
         continue;
@@ -48,6 +50,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
 
   offers.nameAgents(firstRow, agents.ids);
   if (state.inMaintenance.size > 0) describeMaintenance(state, offers, firstRow);
+  for (const client of decliners) setDeclined(state, client, false);
   for (const client of mayReachGang) {
     refreshGang(state, client);
     openLowerPriority(state, client);

@@ -283,6 +283,10 @@ export class EngineProgram {
     this.write(Op.SET_AGENT_FAMILY, agent, family);
   }
 
+  setDeclined(client: number, hasDeclined: boolean): void {
+    this.write(Op.SET_DECLINED, client, Number(hasDeclined));
+  }
+
   removeClient(client: number): void {
     this.write(Op.REMOVE_CLIENT, client);
   }

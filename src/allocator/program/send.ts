@@ -116,6 +116,7 @@ export function sendClient(state: AllocatorState, client: Client): void {
   );
   state.windows.send(client, state.program);
   if (client.demand !== null) sendDemand(state, client);
+  if (client.hasDeclined) state.program.setDeclined(client.index, true);
 }
 
 /** Sends the quota of a top-level role. */

@@ -2,6 +2,7 @@
 import type { Resources } from '../../resources/resources.js';
 import { type AgentSize, Families } from '../agents/families.js';
 import type { EngineFamily } from '../engine/family-table.js';
+import { grown } from '../engine/grown.js';
 import type { AllocatorState } from '../state.js';
 import type { EngineProgram } from './program.js';
 
@@ -21,13 +22,13 @@ export class SentFamilies {
   isStale = true;
   /** The engine that has the families, and the number that it has for each agent. */
   private program: EngineProgram | null = null;
-  private readonly sent = new Map<number, number>();
+  private sent = new Int32Array(0);
 
   send(state: AllocatorState): void {
     if (!this.areNeeded || !this.isStale) return;
 
     const { encoding, program } = state;
-    if (program !== this.program) this.sent.clear();
+    if (program !== this.program) this.sent.fill(0);
     this.program = program;
     this.isStale = false;
 
@@ -54,10 +55,11 @@ export class SentFamilies {
 
   private assign(program: EngineProgram, indexes: readonly number[], family: number): void {
     for (const index of indexes) {
-      if ((this.sent.get(index) ?? 0) === family) continue;
+      if (index >= this.sent.length) this.sent = grown(Int32Array, this.sent, 2 * index + 64);
+      if (this.sent[index] === family) continue;
 
       program.setAgentFamily(index, family);
-      this.sent.set(index, family);
+      this.sent[index] = family;
     }
   }
 }

@@ -121,7 +121,7 @@ const checkDemandState: Check = (field, value) => {
 
 const checkFramework: Check = (field, value) => {
   checkFrameworkFields(field, value);
-  checkFields(field, value, { demand: recordOf(listOf(checkDemandState)) }, []);
+  checkFields(field, value, { demand: recordOf(listOf(checkDemandState)), declined: listOf(checkText) }, []);
 };
 
 const checkFilter = objectOf({
@@ -288,8 +288,9 @@ function checkReferences({ agents, frameworks, filters, windows, pendingAgents }
     }
     for (const { frameworkId } of unclaimed) named.push([`unclaimed on ${id}`, frameworkId, !byId.has(frameworkId)]);
   }
-  for (const { id, roles, clients, demand } of frameworks) {
-    for (const role of Object.keys(demand ?? {})) named.push([`demand of ${id}`, role, roles.includes(role)]);
+  for (const { id, roles, clients, demand, declined = [] } of frameworks) {
+    for (const role of [...Object.keys(demand ?? {}), ...declined])
+      named.push([`demand of ${id}`, role, roles.includes(role)]);
     for (const role of clients) {
       const isClient = roles.includes(role) || holders.has(JSON.stringify([id, role]));
       named.push([`clients of ${id}`, role, isClient]);

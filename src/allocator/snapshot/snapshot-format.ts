@@ -62,6 +62,8 @@ export interface FrameworkSnapshot {
   constraints: Json;
   /** What it waits for, by role. Absent if it states nothing, and in snapshots of earlier versions. */
   demand?: Record<string, RequestSnapshot[]>;
+  /** The roles in which it has declined an offer for its demand, and has got none since. */
+  declined?: string[];
   inverseFilters: Record<string, { deadlineMs: number; generation: number }[]>;
 }
 

@@ -15,7 +15,7 @@ import { checkOptions } from '../checks/input-checks.js';
 import { trackClient } from '../roles/clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
-import { stateOf } from '../demand/demand.js';
+import { setDeclined, stateOf } from '../demand/demand.js';
 import { customSorterNames, SORTER_OPTIONS } from '../roles/custom-sorter.js';
 import { addFramework } from '../roles/frameworks.js';
 import { restoreGangs, takeGangs } from './gang-snapshot.js';
@@ -121,6 +121,9 @@ function windowSnapshots({ windows }: AllocatorState): WindowSnapshot[] {
 }
 
 function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
+  const declined = [...framework.clients.values()]
+    .filter(({ hasDeclined }) => hasDeclined)
+    .map(({ role }) => role.name);
   const demand = [...framework.clients.values()].flatMap(({ role, demand: requests }) => {
     return requests === null ? [] : [[role.name, requests.map(requestSnapshot)] as const];
   });
@@ -135,6 +138,7 @@ function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
     minimums: Object.fromEntries(minimums) as Record<string, Amounts[]>,
     constraints: framework.constraintsSource,
     ...(demand.length === 0 ? {} : { demand: Object.fromEntries(demand) }),
+    ...(declined.length === 0 ? {} : { declined }),
     inverseFilters: Object.fromEntries(framework.inverseFilters),
   };
 }
@@ -274,6 +278,7 @@ function restoreFramework(state: AllocatorState, from: FrameworkSnapshot): void 
   const framework = state.frameworks.get(from.id)!;
   for (const role of from.clients) trackClient(state, framework, role);
   for (const [role, requests] of Object.entries(from.demand ?? {})) restoreDemand(state, framework, role, requests);
+  for (const role of from.declined ?? []) setDeclined(state, framework.clients.get(role)!, true);
   for (const [id, list] of Object.entries(from.inverseFilters)) framework.inverseFilters.set(id, unshared([...list]));
 }
 

@@ -195,6 +195,7 @@ const CALM: Table = [
   [2, (world) => world.write(Op.NAME_AGENTS, 0, world.choices.below(2 ** 32))],
   [1, excludeAll],
   [2, setFamilies],
+  [2, onClient((world, client) => world.write(Op.SET_DECLINED, client.id, world.choices.below(2)))],
 ];
 
 const ALL: Table = [

@@ -124,7 +124,7 @@ export function sparseSteps(engineOptions: EngineOptions, seed: number): Step[] 
 /** Random numbers: mostly plausible opcodes, ids and amounts, some never valid. */
 export const noise = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 0, max: 30 }) },
-  { weight: 3, arbitrary: fc.integer({ min: 31, max: Op.STAGE_GRANTED + 1 }) },
+  { weight: 3, arbitrary: fc.integer({ min: 31, max: Op.SET_DECLINED + 1 }) },
   { weight: 4, arbitrary: fc.integer({ min: -1, max: 3 }) },
   { weight: 1, arbitrary: fc.integer({ min: -5000, max: 20000 }) },
   { weight: 1, arbitrary: fc.double() },
