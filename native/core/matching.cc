@@ -17,7 +17,10 @@ constexpr double BUSY_LOAD = 0.5;
 /** After so many agents without a step, a search finds out where quota and constraints still allow one. */
 constexpr int VAIN_TRIES = 8;
 
-/** Bits for a task's ratio beside that of a family. */
+/** A task is wide if fewer than so many fill an average agent. */
+constexpr double WIDE = 3;
+
+/** Bits for a task's ratio beside that of a family. A wide task counts as both. */
 constexpr int LOWER_SIDE = 1;
 constexpr int HIGHER_SIDE = 2;
 constexpr int BOTH_SIDES = LOWER_SIDE | HIGHER_SIDE;
@@ -207,27 +210,36 @@ bool Matching::placesInFamily(Search& search, const TaskRequest& request, double
   const int family = search.family;
   const double familyRatio = families.list[family].ratio;
   const int side = ratio < familyRatio ? LOWER_SIDE : ratio > familyRatio ? HIGHER_SIDE : 0;
-  const int sides = sides_[family] | side;
+  const int sides = fillsAgent(request, WIDE) ? BOTH_SIDES : sides_[family] | side;
   if (!families.mayFit(family, request) || !placesInList(search, request, sides == BOTH_SIDES)) return false;
 
   sides_[family] = sides;
   return true;
 }
 
+/** Whether so many tasks of the request need more cpus, or more memory, than an average agent has. */
+bool Matching::fillsAgent(const TaskRequest& request, double tasks) const {
+  const auto count = static_cast<double>(tables_.agents.all.size());
+  const auto exceeds = [&](int kind) { return tasks * needOf(request, kind) * count > tables_.forest.total(kind); };
+  return exceeds(tables_.agents.families.cpusKind) || exceeds(tables_.agents.families.memKind);
+}
+
 /**
- * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
- * complementary tasks fill an agent only together, so these share agents, unless they need ports.
+ * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps, if it can
+ * fill that. But complementary tasks fill an agent only together, and wide ones need unused agents; so their families
+ * share agents. Tasks with ports never do, since only one client gets an agent's ports.
  */
-bool Matching::placesInList(Search& search, const TaskRequest& request, bool areComplementary) {
+bool Matching::placesInList(Search& search, const TaskRequest& request, bool isShared) {
   const AgentTable& agents = tables_.agents;
   const int family = search.family;
   const int last = search.last == NO_PIECE ? NO_AGENT : pieces_[search.last].agent;
   const bool isLastListed = last != NO_AGENT && (family < 0 || agents.families.of(last) == family);
   if (isLastListed && stepsOn(search, &request, last)) return true;
 
-  const auto isScalar = [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] == 0; };
-  const bool sharesAgents = areComplementary && std::ranges::all_of(request.entries, isScalar);
-  while (!sharesAgents && mayReachAny()) {
+  const auto isItem = [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] != 0; };
+  const bool needsItems = std::ranges::any_of(request.entries, isItem);
+  const bool prefersUntouched = needsItems || (!isShared && fillsAgent(request, request.wanted - request.portion));
+  while (prefersUntouched && mayReachAny()) {
     const int agent = lists_.at(family, search.untouchedAt++);
     if (agent == NO_AGENT) break;
     if (!agents.isInDryRun(agent) && stepsOn(search, &request, agent)) return true;

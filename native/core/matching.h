@@ -82,7 +82,8 @@ class Matching {
   bool mayHaveReservations(int client) const;
   bool hasReservation(int client, const TaskRequest& request, int agent) const;
   bool placesInFamily(Search& search, const TaskRequest& request, double ratio);
-  bool placesInList(Search& search, const TaskRequest& request, bool areComplementary);
+  bool fillsAgent(const TaskRequest& request, double tasks) const;
+  bool placesInList(Search& search, const TaskRequest& request, bool isShared);
   bool mayReachAny() const { return reach_.isEverywhere || reach_.agents.size() > 0; }
   bool stepsOn(Search& search, const TaskRequest* request, int agent);
   int pieceOn(const Search& search, int agent) const;

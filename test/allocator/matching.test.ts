@@ -148,6 +148,17 @@ for (const { name, factory } of ENGINES) {
     assert.deepEqual(one.tasks(), [4, 4, 0, 4]);
   });
 
+  test(`small tasks leave whole agents for wide ones (${name})`, () => {
+    const wide = { role: 'wide', task: { cpus: 48, mem: 98304 } };
+    const small = times(4, (i) => ({ role: `r${i}`, task: { cpus: 1, mem: 2048 } }));
+    const agents = agentsOf([25, MANY_CPUS], [1, 'cpus:0.5;mem:8192']);
+    assert.equal(cluster(agents, wide, ...small).tasks()[0], 7);
+
+    const single = cluster(agents, { role: 'busy', task: { cpus: 65 } }, ...small.map((one) => ({ ...one, count: 1 })));
+    single.tasks();
+    assert.equal(new Set(single.offers.map(({ agentId }) => agentId)).size, 1);
+  });
+
   test(`an odd machine does not part complementary tasks (${name})`, () => {
     const agents = agentsOf([100, 'cpus:9;mem:18432'], [1, 'cpus:0.5;mem:8192']);
     const tasks = cluster(

@@ -43,7 +43,12 @@ export class Matching {
     this.tiers = [0, 1, 2].map((tier) =>
       familiesOf(sizes).map((family) => {
         const members = family.agents.filter((size) => tierOf(size) === tier).map(({ agent }) => agent);
-        return { ratio: family.ratio, agents: agents.filter((agent) => members.includes(agent)), taskRatios: [] };
+        return {
+          ratio: family.ratio,
+          agents: agents.filter((agent) => members.includes(agent)),
+          taskRatios: [],
+          isFamily: true,
+        };
       }),
     );
   }
@@ -110,16 +115,24 @@ export class Matching {
       const most = search.left.map((_, j) => (j === i ? size : 0));
 
       for (; size > 0 && places.length > 0; places.shift()) {
-        if (!this.placeInFamily(search, search.demand[i], places[0], most)) continue;
+        if (!this.placeInFamily(search, search.demand[i], places[0], most, search.left[i])) continue;
 
         places[0].family.taskRatios.push(places[0].ratio);
+        places[0].family.hasWide ||= this.fillsAgent(search.demand[i], 3);
         return true;
       }
       return false;
     });
   }
 
-  private placeInFamily(search, request, { family, ratio, untouched, any }, most) {
+  private fillsAgent({ resources }, tasks) {
+    const { agents, roleSorter } = this.cycle.state;
+    return ['cpus', 'mem'].some(
+      (name) => tasks * (resources.get(name) ?? 0) * agents.size > roleSorter.totals.get(name),
+    );
+  }
+
+  private placeInFamily(search, request, { family, ratio, untouched, any }, most, left) {
     const stepOn = (agent) => family.admits?.(agent) !== false && this.stepOn(search, agent, most);
     if (family.agents.includes(search.last) && stepOn(search.last)) return true;
 
@@ -127,7 +140,10 @@ export class Matching {
     const areComplementary = ratios.some((one) => one < family.ratio) && ratios.some((one) => one > family.ratio);
     const needsItems = (agent) =>
       agent.total.lots.some(({ descriptor }) => descriptor.type !== 'SCALAR' && request.resources.has(descriptor.name));
-    while (untouched.length > 0 && (!areComplementary || this.cycle.state.agentsInOrder().some(needsItems))) {
+    const isShared = family.isFamily && (areComplementary || family.hasWide || this.fillsAgent(request, 3));
+    const prefersUntouched =
+      this.cycle.state.agentsInOrder().some(needsItems) || (!isShared && this.fillsAgent(request, left));
+    while (untouched.length > 0 && prefersUntouched) {
       const agent = untouched.shift();
       if (!this.pieces.some((piece) => piece.agent === agent) && stepOn(agent)) return true;
     }

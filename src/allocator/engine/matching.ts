@@ -21,7 +21,10 @@ import type { VisitOrder } from './visit-order.js';
 /** After so many agents without a step, a search finds out where quota and constraints still allow one. */
 const VAIN_TRIES = 8;
 
-/** Bits for a task's ratio beside that of a family. */
+/** A task is wide if fewer than so many fill an average agent. */
+const WIDE = 3;
+
+/** Bits for a task's ratio beside that of a family. A wide task counts as both. */
 const Side = { LOWER: 1, HIGHER: 2, BOTH: 3 } as const;
 
 /** The exclusive upper bound of the numbers of agents. */
@@ -267,25 +270,34 @@ export class Matching {
     const { family } = search;
     const familyRatio = families.list[family]!.ratio;
     const side = ratio < familyRatio ? Side.LOWER : ratio > familyRatio ? Side.HIGHER : 0;
-    const sides = this.sides[family]! | side;
+    const sides = this.fillsAgent(request, WIDE) ? Side.BOTH : this.sides[family]! | side;
     if (!families.mayFit(family, request) || !this.placesInList(search, request, sides === Side.BOTH)) return false;
 
     this.sides[family] = sides;
     return true;
   }
 
+  /** Whether so many tasks of the request need more cpus, or more memory, than an average agent has. */
+  private fillsAgent(request: EngineRequest, tasks: number): boolean {
+    const { agents, forest } = this.tables;
+    const exceeds = (kind: number): boolean => tasks * needOf(request, kind) * agents.all.size > forest.totals[kind]!;
+    return exceeds(agents.families.cpusKind) || exceeds(agents.families.memKind);
+  }
+
   /**
-   * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps. But
-   * complementary tasks fill an agent only together, so these share agents, unless they need ports.
+   * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps, if it can
+   * fill that. But complementary tasks fill an agent only together, and wide ones need unused agents; so their families
+   * share agents. Tasks with ports never do, since only one client gets an agent's ports.
    */
-  private placesInList(search: Search, request: EngineRequest, areComplementary: boolean): boolean {
+  private placesInList(search: Search, request: EngineRequest, isShared: boolean): boolean {
     const { agents } = this.tables;
     const { family, last } = search;
     const isLastListed = last !== null && (family < 0 || agents.families.of(last.agent) === family);
     if (isLastListed && this.stepsOn(search, request, last.agent)) return true;
 
-    const sharesAgents = areComplementary && request.entries.every(({ kind }) => agents.isNonScalar[kind] === 0);
-    while (!sharesAgents && this.mayReachAny()) {
+    const needsItems = request.entries.some(({ kind }) => agents.isNonScalar[kind] === 1);
+    const prefersUntouched = needsItems || (!isShared && this.fillsAgent(request, request.wanted - request.portion));
+    while (prefersUntouched && this.mayReachAny()) {
       const agent = this.lists.at(family, search.untouchedAt++);
       if (agent === NO_AGENT) break;
       if (!agents.isInDryRun(agent) && this.stepsOn(search, request, agent)) return true;

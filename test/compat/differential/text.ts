@@ -9,8 +9,9 @@ const UNORDERED = new Set(['held', 'filters', 'frameworks', 'pendingAgents']);
 /** Lists that 0.5.0 does not have. The plays make no agent silent, so they must be empty. */
 const NEW_LISTS = new Set(['silent']);
 
-function isNewAndEmpty(key: string, field: unknown): boolean {
-  return NEW_LISTS.has(key) && Array.isArray(field) && field.length === 0;
+/** The field `declined` of a snapshot counts only with several families. */
+function isIgnored(key: string, field: unknown): boolean {
+  return key === 'declined' || (NEW_LISTS.has(key) && Array.isArray(field) && field.length === 0);
 }
 
 export function isResources(value: unknown): value is Resources {
@@ -47,7 +48,7 @@ export function textOf(value: unknown): string {
   if ('toText' in value) return (value as { toText(): string }).toText();
 
   const fields = Object.entries(value).filter(([, field]) => field !== undefined && typeof field !== 'function');
-  return entriesText(fields.filter(([key, field]) => !isNewAndEmpty(key, field)));
+  return entriesText(fields.filter(([key, field]) => !isIgnored(key, field)));
 }
 
 /** A line for each field of an object and each item of its lists, so that a difference is short. */
