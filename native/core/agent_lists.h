@@ -1,6 +1,8 @@
 /**
- * A list for each agent, whose entries are a few integers. Twin of src/allocator/engine/agent-lists.ts. A list is one
- * block, so a search reads few cache lines. Entries keep the order in which they were appended.
+ * A list for each agent, whose entries consist of a few integers. Twin of src/allocator/engine/agent-lists.ts.
+ *
+ * Each list is stored in one block of memory, so a search reads few cache lines. Entries keep the order in which they
+ * were appended. The index of an entry in its list is called its place.
  */
 #pragma once
 
@@ -14,23 +16,26 @@
 
 namespace mete {
 
-/** `WIDTH`: the cells of an entry, a power of two. */
+/** `WIDTH` is the number of integers in an entry. It must be a power of two. */
 template <int WIDTH>
 class AgentLists {
  public:
-  /** Adds empty lists for the agents below `idLimit`. */
+  /** Adds an empty list for each new agent id below `idLimit`. */
   void reserve(size_t idLimit) {
     if (idLimit > lists_.size()) lists_.resize(idLimit);
   }
 
-  /** The number of an agent's entries. Their places are below it. */
+  /** The number of entries in the agent's list. */
   int count(int agent) const { return lists_[agent].count; }
 
-  /** Entries may move whenever a list changes its length. */
+  /** Points to an entry of the agent's list. The pointer is valid until any list changes its length. */
   int32_t* entry(int agent, int place) { return arena_.cells() + lists_[agent].block + place * WIDTH; }
   const int32_t* entry(int agent, int place) const { return arena_.cells() + lists_[agent].block + place * WIDTH; }
 
-  /** The steps that fetch the ends of a list; the second reads what the first has fetched. */
+  /**
+   * Prefetching a list takes two steps: `prefetchList` loads the list's position, which `prefetchEntries` reads to load
+   * the first and the last entry.
+   */
   void prefetchList(int agent) const { prefetch(&lists_[agent]); }
   void prefetchEntries(int agent) const {
     if (count(agent) == 0) return;
@@ -38,7 +43,7 @@ class AgentLists {
     prefetch(entry(agent, count(agent) - 1));
   }
 
-  /** The place of the newest entry that begins with this key; -1 if there is none. */
+  /** The place of the agent's newest entry whose first integer is `key`; -1 if there is none. */
   int find(int agent, int key) const {
     const int32_t* cells = entry(agent, 0);
     int place = count(agent) - 1;
@@ -46,7 +51,7 @@ class AgentLists {
     return place;
   }
 
-  /** Returns the new entry, which the caller fills. */
+  /** Appends an entry to the agent's list, and returns it. The caller fills the entry. */
   int32_t* append(int agent) {
     const int place = count(agent);
     resize(agent, place + 1);
@@ -65,7 +70,7 @@ class AgentLists {
   struct List {
     int32_t block = 0;
     int32_t count = 0;
-    /** The entries that fit into the block; 0: there is none. */
+    /** The number of entries that fit into the list's block; 0 if the list has no block. */
     int32_t room = 0;
   };
 

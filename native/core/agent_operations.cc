@@ -27,7 +27,10 @@ void removeAgent(Operands& p) {
   p.cycle.quotaMoved = true;
 }
 
-/** Reads the number of a set of excluded agents; the next free number adds a set. */
+/**
+ * Reads the number of a constraint, and returns the agents that it excludes. The first unused number creates a
+ * constraint.
+ */
 AgentSet& readExclusions(Operands& p) {
   Exclusions& excluded = p.tables.excluded;
   const size_t constraint = p.smallInteger(0, static_cast<int>(excluded.size()) + 1);

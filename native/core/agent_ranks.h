@@ -1,6 +1,9 @@
 /**
- * Numbers a group of agents from 0, in the order of their ordinals. Twin of src/allocator/engine/agent-ranks.ts. Ranks
- * have no gaps, however many agents have left, and an engine that is restored from a snapshot has the same ones.
+ * Ranks a group of agents: numbers them from 0, in the order of their ordinals. Twin of
+ * src/allocator/engine/agent-ranks.ts.
+ *
+ * Ranks have no gaps, however many agents have left. An engine that is restored from a snapshot computes the same
+ * ranks.
  */
 #pragma once
 
@@ -14,7 +17,7 @@ namespace mete {
 
 class AgentRanks {
  public:
-  /** Agents by rank, and ranks by agent. Valid from `refresh` to the next change. */
+  /** The agent with each rank, and the rank of each agent. Both are valid from `refresh` until the next change. */
   std::vector<int32_t> agentAt;
   std::vector<uint32_t> rankOf;
 
@@ -39,7 +42,7 @@ class AgentRanks {
     if (agentAt.size() > 2 * size_) renumber();
   }
 
-  /** Has work only after an agent was removed, or added out of order. */
+  /** Brings the ranks up to date. This takes time only if an agent was removed, or was added out of order. */
   template <typename OrdinalOf>
   void refresh(OrdinalOf ordinalOf) {
     if (agentAt.size() > size_) renumber();

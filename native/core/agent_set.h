@@ -1,6 +1,8 @@
 /**
- * A set of agents by number, with one bit for each. Twin of src/allocator/engine/agent-set.ts. A summary has one bit
- * for each word that may have members, so listing a small set reads one word for 1,024 agents.
+ * A set of agent ids, stored as a bitset. Twin of src/allocator/engine/agent-set.ts.
+ *
+ * A second bitset, the summary, has one bit for each word that may contain members. Listing a small set therefore reads
+ * only one word for every 1,024 agents.
  */
 #pragma once
 
@@ -34,7 +36,7 @@ class AgentSet {
     size_--;
   }
 
-  /** Adds the agent `32 * word + i` for each bit i. */
+  /** Adds the agent `32 * word + i` for each bit i that is set in `bits`. */
   void addWord(size_t word, uint32_t bits) {
     const uint32_t added = bits & ~wordAt(word);
     if (added == 0) return;

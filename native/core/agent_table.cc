@@ -11,15 +11,18 @@ namespace mete {
 
 namespace {
 
-/** Entries are initialized in steps of this number. */
+/** The table initializes this many entries at a time. */
 constexpr int ENTRY_STEP = 64;
 
-/** A table with fewer entries than this allocates room for 16 times as many, a larger one for twice as many. */
+/** When a table is full, its capacity grows 16-fold if it has fewer entries than this, and doubles otherwise. */
 constexpr int SMALL_TABLE = 32768;
 
 }  // namespace
 
-/** Page faults cost more than adding agents. So the table is seldom moved, and its spare memory is not touched. */
+/**
+ * Makes room for an agent. Page faults cost more than adding the agent itself, so the table is reallocated rarely, and
+ * its spare memory is left untouched.
+ */
 void AgentTable::reserve(int agent) {
   if (agent >= capacity_) capacity_ = std::max({64, capacity_ * 2, agent + 1});
   if (agent < idLimit()) return;
@@ -106,7 +109,10 @@ METE_NOINLINE METE_FLATTEN void AgentTable::readAmounts(int agent) {
   if (agent == unpackedAgent_) unpackedAgent_ = NO_AGENT;
 }
 
-/** What a packed lot counts in its kind: thousandths, or 1000 for each item. A shared lot counts once. */
+/**
+ * The amount that a packed lot adds to its kind: the thousandths of a scalar, or 1000 for each item of ranges or a set.
+ * A shared lot counts as one copy.
+ */
 double AgentTable::amountOf(const double* lot) const {
   const Descriptor& descriptor = values_.descriptors[*lot];
   if ((descriptor.flags & LotFlag::NON_SCALAR) != 0) return 1000 * countItems(lot);

@@ -2,16 +2,16 @@
  * The agents of an engine: the resources that they offer, and which of them are worth a visit. Twin of
  * src/allocator/engine/agent-table.ts.
  *
- * The ledger gives each agent a value. For fast searches, the table also keeps its amounts by kind. Plain resources
- * (unreserved, non-revocable, without disk information) are one vector per agent; a visit reads the others as a list of
- * lots.
+ * The ledger stores the resources that each agent offers as a value (a list of lots). For fast searches, this table
+ * also keeps the amounts of that value by kind. Plain resources (unreserved, non-revocable, without disk information)
+ * are one vector per agent; a visit reads the other resources as a list of lots.
  *
- * An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
- * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
- * offered nor allocated.
+ * A visit that grants nothing closes the agent, and a change that may allow a grant opens it again. A cycle visits the
+ * open agents. It visits closed agents only for fresh clients, which may accept more than in the last cycle. `headroom`
+ * is the sum over all agents of unreserved non-revocable scalars that are neither offered nor allocated.
  *
- * Invariant between cycles: `openInStage1` is a subset of `open`, that of `stocked`, and that of `all`.
- * An agent that does not exist has no available resources.
+ * Invariant between cycles: each of `openInStage1`, `open`, `stocked` and `all` is a subset of the next. An agent that
+ * does not exist has no available resources.
  */
 #pragma once
 
@@ -32,17 +32,20 @@
 
 namespace mete {
 
-/** Flags that make what an agent offers depend on the role or the client. */
+/** If a lot has one of these flags, the agent's offer depends on the role or the client that gets it. */
 inline constexpr int NOT_UNIFORM = LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::REFINED;
 
-/** A stage visits the agents without GPUs first, then those with GPUs. */
+/** The number of groups of agents. A stage visits the agents without GPUs first, then those with GPUs. */
 inline constexpr int GROUPS = 2;
-/** `AgentBar.GPU` of opcodes.ts. */
+/** Equals `AgentBar.GPU` in opcodes.ts. */
 inline constexpr int GPU_BAR = 1;
 
-/** A lot that is not plain, as a visit sees it. Equal indivisible lots are listed one by one, a shared one once. */
+/**
+ * A lot that is not plain, in the form that a visit reads. Each copy of an indivisible lot has its own entry, but a
+ * shared lot has only one.
+ */
 struct EngineLot {
-  /** In thousandths; ranges and sets have 1000 for each item. */
+  /** The amount in thousandths. Ranges and sets count 1000 for each item. */
   double amount;
   int32_t identity;
   int32_t kind;
@@ -50,36 +53,42 @@ struct EngineLot {
   uint8_t flags;
 };
 
-/** Whether a lot is an unreserved non-revocable scalar: the part that quota limits and headroom govern. */
+/** Whether a lot is an unreserved non-revocable scalar. Quota limits and headroom apply only to such lots. */
 inline bool isQuotaLot(const EngineLot& lot) {
   return (lot.flags & OUTSIDE_QUOTA) == 0;
 }
 
-/** How many `EngineLot`s stand for a packed lot with these flags and this amount. */
+/** The number of `EngineLot` entries into which a packed lot with these flags and this amount is unpacked. */
 inline double piecesOf(int flags, double amount) {
   return (flags & (LotFlag::INDIVISIBLE | LotFlag::SHARED | LotFlag::NON_SCALAR)) == LotFlag::INDIVISIBLE ? amount : 1;
 }
 
 using Lots = std::vector<EngineLot>;
 
-/** Half a cache line: cycles read agents in random order. */
+/** An agent's record takes half a cache line, because cycles read agents in random order. */
 struct alignas(CACHE_LINE / 2) Agent {
-  /** The last run with a grant on the agent. */
+  /**
+   * The number of the last run that made a grant on the agent, or that found tasks of a mixed demand to fit there
+   * (`fitsDemand` of the visit). The agent stays open after that run.
+   */
   double grantedRun = 0;
-  /** What the agent offers, unless it is `taken`. The table has a reference. */
+  /** The resources that the agent offers, unless `taken` is set. The table holds a reference to this value. */
   Value value = EMPTY;
   uint32_t ordinal = 0;
-  /** Where the table has the amounts that a dry run has left of its lots; -1: the dry run has no step on it. */
+  /** The index of the agent's first lot in `dryRunLots_`; -1 if no dry run has booked a step on the agent. */
   int32_t dryRunAt = -1;
   uint8_t bars = 0;
-  /** The flags that any lot of the agent has. */
+  /** The union of the flags of the agent's lots. */
   uint8_t lotFlags = 0;
-  /** Whether one grant took all resources. The table keeps their amounts, since most offers are declined. */
+  /**
+   * Whether one grant took all resources of the agent. The table keeps the amounts anyway, because most offers are
+   * declined and the same resources return.
+   */
   bool taken = false;
   bool offerable = false;
-  /** Whether there is an indivisible unreserved lot. */
+  /** Whether the agent has an indivisible lot that counts for quota. */
   bool indivisible = false;
-  /** Whether any scalar is not plain. */
+  /** Whether the agent has a scalar lot that is not plain. */
   bool hasScalarLots = false;
 };
 
@@ -97,24 +106,28 @@ class AgentTable {
   /** For each kind, whether an agent ever had it as ranges or a set. */
   std::vector<uint8_t> isNonScalar;
   AgentSet all;
-  /** The agents that may be offered and have something. */
+  /** The agents that may be offered and have resources to offer. */
   AgentSet stocked;
   AgentSet open;
-  /** Without the agents that were opened only because the surplus grew. */
+  /**
+   * The agents that are open in stage 1. Agents that were opened only because the surplus headroom grew are left out.
+   */
   AgentSet openInStage1;
-  /** Those on which headroom has reduced an offer for a guarantee since the surplus last grew. */
+  /** The agents on which headroom has reduced an offer in stage 1, since the surplus headroom last grew. */
   AgentSet heldInStage1;
-  /** Those that are not uniform. */
+  /** The agents whose offer depends on the role or the client (see `isUniform`). */
   AgentSet special;
-  /** The candidates of the next cycle over named agents. */
+  /** The agents that the caller has named. The next cycle considers only these, unless it runs over all agents. */
   AgentSet named;
   std::array<AgentRanks, GROUPS> ranks;
   FamilyTable families;
 
-  /** The capacity of the twin, which limits new ids. */
+  /**
+   * The capacity that the TypeScript table would have. It limits new ids, so that both engines accept the same ones.
+   */
   int capacity() const { return capacity_; }
 
-  /** Number of initialized entries; ids are below it. */
+  /** The number of initialized entries. All agent ids are below it. */
   int idLimit() const { return static_cast<int>(agents.size()); }
 
   bool exists(int agent) const { return agent >= 0 && agent < idLimit() && all.has(agent); }
@@ -125,22 +138,28 @@ class AgentTable {
   double* plain(int agent) { return plain_.data() + index(agent); }
   const double* plain(int agent) const { return plain_.data() + index(agent); }
 
-  /** The value that the agent offers; it is borrowed. */
+  /** The resources that the agent offers. The caller gets no reference to the value. */
   Value available(int agent) const { return agents[agent].taken ? EMPTY : agents[agent].value; }
 
-  /** The agent's lots that are not plain, in their order. Valid until its value changes, or another agent is read. */
+  /**
+   * The agent's lots that are not plain, in order. The list is valid until the agent's value changes, or the lots of
+   * another agent are read.
+   */
   const Lots& lots(int agent) const {
     if (agent != unpackedAgent_) unpack(agent);
     return unpacked_;
   }
 
-  /** Whether any lot is not plain. It does not read the value, which would miss the cache. */
+  /**
+   * Whether the agent has a lot that is not plain. Only the flags are read, because reading the value would cause a
+   * cache miss.
+   */
   bool hasLots(int agent) const { return agents[agent].lotFlags != 0; }
 
-  /** Whether the offer would be the same for every client of every role. */
+  /** Whether the agent's offer would be the same for every client of every role. */
   bool isUniform(int agent) const { return (agents[agent].lotFlags & NOT_UNIFORM) == 0; }
 
-  /** The steps that fetch an agent; the last reads what the first has fetched. */
+  /** Prefetching an agent takes several steps. `prefetchValue` reads the record that `prefetchAgent` has loaded. */
   void prefetchAgent(int agent) const {
     prefetch(&agents[agent]);
     prefetch(plain(agent));
@@ -150,27 +169,32 @@ class AgentTable {
   }
   void prefetchValue(int agent) const { values_.prefetchValue(agents[agent].value); }
 
-  /** The sum of the plain amount and all lots of a kind. */
+  /** The agent's free amount of a kind: its plain amount plus all its lots. */
   double& free(int kind, int agent) { return free_[kind][agent]; }
 
   void setAgent(int agent, uint32_t ordinal, bool offerable, int bars);
 
-  /** REQUIRES: the agent's value is empty. */
+  /** REQUIRES: the agent offers no resources. */
   void removeAgent(int agent);
 
-  /** Replaces what the agent offers, and opens it. Takes the reference of the value. */
+  /**
+   * Replaces the resources that the agent offers, and opens the agent. Takes over the caller's reference to the value.
+   */
   void setAvailable(int agent, Value value) {
     replace(agent, value);
     restock(agent);
   }
 
-  /** As `setAvailable` for the rest after a grant, which opens nothing. */
+  /**
+   * Replaces the agent's resources by the rest that a grant has left. Unlike `setAvailable`, it does not open the
+   * agent.
+   */
   void shrink(int agent, Value rest) {
     replace(agent, rest);
     if (rest == EMPTY) unstock(agent);
   }
 
-  /** As `shrink` with an empty rest. */
+  /** Records that a grant took all resources of the agent. The effect is that of `shrink` with an empty rest. */
   void takeAll(int agent) {
     countHeadroom(agent, -1);
     agents[agent].taken = true;
@@ -178,8 +202,8 @@ class AgentTable {
   }
 
   /**
-   * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
-   * agent's value.
+   * Subtracts a step of a dry run from the agent's amounts and from the headroom. The step consists of plain amounts
+   * and an amount for each lot. The agent's value does not change, so `endDryRun` can restore the amounts from it.
    */
   void takeInDryRun(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts);
 
@@ -188,7 +212,10 @@ class AgentTable {
   /** Undoes a dry run; `before` is the headroom before it. */
   void endDryRun(const std::vector<double>& before);
 
-  /** Writes the scalars of an agent without shared lots, and the part of them under quota. */
+  /**
+   * Writes two vectors by kind: the agent's scalars without its shared lots, and the part of them that counts for
+   * quota.
+   */
   void sum(int agent, std::vector<double>& scalars, std::vector<double>& governed) const {
     if (agents[agent].hasScalarLots) return static_cast<void>(values_.sum(agents[agent].value, 1, scalars, governed));
 
@@ -208,16 +235,22 @@ class AgentTable {
     return true;
   }
 
-  /** False only if a task of the request does not fit on the agent. */
+  /** A quick test of whether a task of the request may fit on the agent. If it returns false, the task cannot fit. */
   bool hasRoomFor(int agent, const TaskRequest& request) const;
 
-  /** Lowers the families' bounds to what their agents have now. REQUIRES: no dry run. */
+  /**
+   * Recomputes each family's upper bounds on free resources from what its agents have now.
+   * REQUIRES: no dry run is in progress.
+   */
   void renewFamilyBounds();
 
-  /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
+  /**
+   * The scalar kind for which the cluster's headroom holds the fewest multiples of `least`; -1 if `least` needs no
+   * scalar.
+   */
   int scarcestKind(const std::vector<double>& least) const;
 
-  /** The agents that have at least this amount of a kind; valid until the next call. */
+  /** Returns the agents that have at least this amount of a kind. The list is valid until the next call. */
   std::span<const int32_t> findWith(int kind, double amount);
 
   void openAgent(int agent) {
@@ -226,13 +259,16 @@ class AgentTable {
     openInStage1.add(agent);
   }
 
-  /** Whether a stage would skip an agent that has something. */
+  /** Whether an agent with resources to offer is closed, in stage 1 or in both stages. */
   bool hasSkipped() const { return openInStage1.size() < stocked.size(); }
 
   /** Opens all agents after a change that could let any client accept more. */
   void openAll();
 
-  /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
+  /**
+   * Opens agents after the surplus headroom has grown: all of them for stage 2, and for stage 1 those on which headroom
+   * had reduced an offer.
+   */
   void openForSurplus();
 
   void closeAgent(int agent) {
@@ -246,7 +282,7 @@ class AgentTable {
   }
 
  private:
-  /** Opens an agent that has changed, if it has something to offer. */
+  /** Opens an agent after a change if it has something to offer, and closes it otherwise. */
   void restock(int agent) {
     if (!agents[agent].offerable || !hasAnything(agent)) return unstock(agent);
     if (!families.list.empty()) families.noteFree(agent, free_);
@@ -275,15 +311,17 @@ class AgentTable {
   static constexpr int PREFETCHED_KINDS = 4;
 
   ValueStore& values_;
-  /** The lots of one agent. */
+  /** A cache with the lots of `unpackedAgent_`. */
   mutable Lots unpacked_;
   mutable int unpackedAgent_ = NO_AGENT;
-  /** The agents on which a dry run has booked steps, and the amounts that it has left of their lots. */
+  /** The agents on which the current dry run has booked steps, and the remaining amounts of their lots. */
   std::vector<int32_t> inDryRun_;
   std::vector<double> dryRunLots_;
   int capacity_ = 0;
   AlignedVector<double> plain_;
-  /** For each kind the amounts of all agents: one column is read fast. */
+  /**
+   * For each kind, the free amount on each agent. Each kind has its own array, so that a search for one kind is fast.
+   */
   std::vector<std::vector<double>> free_;
   std::vector<int32_t> found_;
 };

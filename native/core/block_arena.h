@@ -1,8 +1,8 @@
 /**
- * Blocks of numbers in one array, with reuse. Twin of src/allocator/engine/block-arena.ts.
+ * Allocates blocks of numbers within one array, and reuses freed blocks. Twin of src/allocator/engine/block-arena.ts.
  *
- * A block has a power of two of cells, and is known by its first cell. Free blocks of one size form a chain through
- * their first cells. The array may move whenever a block is taken.
+ * The size of a block is a power of two, and a block is identified by the index of its first cell. The free blocks of
+ * each size form a linked list through their first cells. The array may be reallocated whenever a block is taken.
  */
 #pragma once
 
@@ -20,7 +20,7 @@
 
 namespace mete {
 
-/** The logarithm of the size of the smallest block with so many cells. REQUIRES: `count` > 0. */
+/** The binary logarithm of the smallest block size that holds `count` cells. REQUIRES: `count` > 0. */
 inline int sizeClassOf(size_t count) {
   return static_cast<int>(std::bit_width(count - 1));
 }
@@ -33,10 +33,10 @@ class BlockArena {
   Cell* cells() { return cells_.data(); }
   const Cell* cells() const { return cells_.data(); }
 
-  /** The cells of all blocks, free or not. */
+  /** The number of cells in all blocks, including the free blocks. */
   size_t size() const { return cells_.size(); }
 
-  /** A block with room for `count` cells. REQUIRES: `count` > 0. */
+  /** Allocates a block with at least `count` cells, and returns its start. REQUIRES: `count` > 0. */
   int32_t take(size_t count) {
     const int sizeClass = sizeClassOf(count);
     const int32_t block = firstFree_[sizeClass];
@@ -57,11 +57,11 @@ class BlockArena {
 
  private:
   static constexpr int32_t NONE = -1;
-  /** Positions must fit 32-bit integers. */
+  /** The index of each cell must fit into a 32-bit integer. */
   static constexpr size_t MAX_CELLS = std::numeric_limits<int32_t>::max();
 
   METE_NOINLINE int32_t append(size_t count) {
-    // A block spans as few cache lines as possible.
+    // Align the block, so that it spans as few cache lines as possible.
     const size_t alignment = std::min(count, CACHE_LINE / sizeof(Cell));
     const size_t block = (cells_.size() + alignment - 1) / alignment * alignment;
     if (block + count > MAX_CELLS) throw std::bad_alloc();

@@ -1,6 +1,7 @@
 /**
- * Vectors for tables that are read in random order. They begin at a cache line, so that an entry spans as few lines as
- * possible. Large ones ask Linux for huge pages: with small pages, each entry would also wait for the page table.
+ * Vectors for tables that are read in random order. Each vector starts on a cache line, so that an entry spans as few
+ * lines as possible. Large vectors ask Linux for huge pages, because with small pages most reads would also miss the
+ * TLB.
  */
 #pragma once
 
@@ -31,7 +32,7 @@ struct CacheAligned {
   T* allocate(size_t count) {
     void* first = ::operator new(count * sizeof(T), std::align_val_t(alignmentOf(count)));
 #ifdef MADV_HUGEPAGE
-    // If the kernel refuses, the table has small pages.
+    // A failure is ignored, because the vector also works with small pages.
     if (alignmentOf(count) == HUGE_PAGE) madvise(first, count * sizeof(T), MADV_HUGEPAGE);
 #endif
     return static_cast<T*>(first);

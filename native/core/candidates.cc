@@ -9,10 +9,13 @@ namespace mete {
 
 namespace {
 
-/** Reading one amount of all agents takes about as long as testing one in so many agents. */
+/** Scanning one kind's amounts on all agents is about this many times faster than testing each agent. */
 constexpr size_t SCAN_GAIN = 16;
 
-/** The reach of all clients costs as much as a visit that asks them all. It does not pay for so few open agents. */
+/**
+ * With at most this many open agents, the reach of all clients is not computed. That would cost as much as a visit that
+ * tries every client.
+ */
 constexpr size_t FEW_OPEN = 2;
 
 }  // namespace
@@ -94,7 +97,7 @@ size_t Candidates::closedAtMost() const {
   return std::min(stocked.size() - open_->size(), smallest(stocked, reachOfFresh_).size());
 }
 
-/** The smallest of the sets that a candidate must be in: this one, the reach, and the named agents. */
+/** Returns the smallest of the sets that a candidate must be in: `set`, the agents in `reach`, and the named agents. */
 const AgentSet& Candidates::smallest(const AgentSet& set, const Reach& reach) const {
   const AgentSet& named = tables_.agents.named;
   const AgentSet& smaller = !allAgents_ && named.size() < set.size() ? named : set;

@@ -1,6 +1,8 @@
 /**
- * The agents that a stage has yet to visit: open ones, and closed ones while a fresh client may get something on them.
- * Twin of src/allocator/engine/candidates.ts. It tests single agents, so a stage that ends early never lists them all.
+ * The candidates of a stage: the agents that it has yet to visit. Twin of src/allocator/engine/candidates.ts.
+ *
+ * These are the open agents, and the closed agents on which a fresh client may get a grant. Single agents can be
+ * tested, so a stage that ends early never has to list all candidates.
  *
  * Invariant: no agent becomes a candidate during a stage.
  */
@@ -20,7 +22,9 @@ class Candidates {
  public:
   explicit Candidates(EngineTables& tables);
 
-  /** Until `beginStage`, the candidates are those of stage 2, which include those of stage 1. */
+  /**
+   * Starts a cycle. Until `beginStage` is called, the candidates are those of stage 2, which include those of stage 1.
+   */
   void beginCycle(bool allAgents);
   void beginStage(int stage);
 
@@ -36,13 +40,13 @@ class Candidates {
     return reachOfFresh_.has(agent) && agents.hasAtLeast(agent, least_);
   }
 
-  /** An upper bound of their number. */
+  /** An upper bound on the number of candidates. */
   size_t atMost() const { return smallest(*open_, reachOfAll_).size() + closedAtMost(); }
 
-  /** Valid until the next call. */
+  /** Lists the candidates. The list is valid until the next call. */
   std::span<const int32_t> list();
 
-  /** Drops the agents that are out of the reach of the clients that still wait. */
+  /** Removes the candidates on which quota or constraints rule out a grant for every client that still waits. */
   void narrow();
 
  private:
@@ -54,7 +58,7 @@ class Candidates {
   AgentSet* open_;
   bool allAgents_ = true;
   int stage_ = 2;
-  /** What each task of the fresh clients needs at least. */
+  /** For each kind, the smallest amount that any task of the fresh clients needs. */
   std::vector<double> least_;
   Reach reachOfAll_;
   Reach reachOfFresh_;

@@ -1,4 +1,4 @@
-/** Changes of sets, and the blocks that hold them. */
+/** Adds and removes the members of client sets, and manages the blocks that store them. */
 #include "core/client_sets.h"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ void ClientSets::insert(Set& set, uint32_t client) {
   set.size++;
 }
 
-/** Moves the members to a block with room for another client, as a list or as a bitset. */
+/** Moves the members of a set to a block that also has room for `client`. The new block is a list or a bitset. */
 METE_NOINLINE void ClientSets::grow(Set& set, uint32_t client) {
   members_.clear();
   const uint32_t* block = words_.data() + set.start;
@@ -79,7 +79,7 @@ void ClientSets::remove(int set, int client) {
   }
 }
 
-/** False if the client was added only once. */
+/** Removes one repetition of the client from the set. Returns false if the client was added only once. */
 bool ClientSets::removeRepetition(int set, int client) {
   if (repetitions_.empty()) return false;
 

@@ -1,9 +1,9 @@
 /**
- * Sets of clients with repetitions, one for each refusal. Twin of src/allocator/engine/client-sets.ts.
+ * A multiset of clients for each refusal. Twin of src/allocator/engine/client-sets.ts.
  *
- * A set is a list while a bitset would take more than `WORDS_PER_CLIENT` words for each member. So memory grows with
- * the members, not with the clients that exist. Lists and bitsets are blocks in one array, with a power of two of
- * words.
+ * A set is stored as a list if a bitset would take more than `WORDS_PER_CLIENT` words for each member. Memory therefore
+ * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks in one array;
+ * their lengths are powers of two.
  */
 #pragma once
 
@@ -32,7 +32,7 @@ class ClientSets {
     return word < s.room && ((block[word] >> (client & 31)) & 1U) == 1U;
   }
 
-  /** The number of different members. */
+  /** The number of distinct members. */
   uint32_t size(int set) const { return sets_[set].size; }
   bool isEmpty(int set) const { return size(set) == 0; }
 
@@ -41,13 +41,13 @@ class ClientSets {
   void remove(int set, int client);
   void clear(int set);
 
-  /** The words of all blocks, free or not. */
+  /** The number of words in all blocks, including the free blocks. */
   size_t words() const { return words_.size(); }
 
-  /** Fetches where the block of a set is, which `prefetchBlock` reads. */
+  /** Prefetches the position of the set's block, which `prefetchBlock` reads. */
   void prefetchSet(int set) const { prefetch(&sets_[set]); }
 
-  /** Fetches the one line that `add` needs. */
+  /** Prefetches the cache line that `add` needs for this client. */
   void prefetchMember(int set, int client) const {
     const Set& s = sets_[set];
     const uint32_t word = s.isBits ? static_cast<uint32_t>(client) >> 5 : 0;
@@ -63,15 +63,15 @@ class ClientSets {
  private:
   static constexpr uint32_t WORDS_PER_CLIENT = 8;
   static constexpr uint32_t SMALLEST_BLOCK = 4;
-  /** Words in a cache line, and in the longest block that is fetched. */
+  /** The number of words in a cache line, and in the longest block that is prefetched. */
   static constexpr uint32_t LINE_WORDS = 16;
   static constexpr uint32_t FETCHED_WORDS = 64;
 
   struct Set {
-    /** The first word of the block, and its length; 0 without a block. */
+    /** The start and the length of the set's block. Both are 0 if the set has no block. */
     uint32_t start = 0;
     uint32_t room = 0;
-    /** The number of different members. */
+    /** The number of distinct members. */
     uint32_t size = 0;
     bool isBits = false;
   };
@@ -85,7 +85,7 @@ class ClientSets {
   AlignedVector<uint32_t> words_;
   /** The starts of free blocks, by the logarithm of their length. */
   std::array<std::vector<uint32_t>, 32> free_;
-  /** By set and client: how often the client was added again. */
+  /** For each set and client, how many more times the client was added after the first time. */
   std::unordered_map<int, std::unordered_map<int, uint64_t>> repetitions_;
   std::vector<uint32_t> members_;
 };

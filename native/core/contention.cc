@@ -12,9 +12,13 @@ namespace mete {
 
 namespace {
 
-/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+/**
+ * Allowances are used only if the free slots hold this many tasks for each competitor. With fewer, they save no offers.
+ */
 constexpr double MIN_TASKS_EACH = 2;
-/** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
+/**
+ * After this many fillings, a stage divides the remaining agents task by task, because each filling reads all agents.
+ */
 constexpr int MAX_FILLINGS = 32;
 /** JavaScript's `Number.MAX_SAFE_INTEGER`. */
 constexpr double MAX_SLOTS = 9007199254740991.0;
@@ -37,7 +41,8 @@ METE_NOINLINE bool Contention::mustDivide(int agent) {
   if (!areSeveralWaiting()) return false;
   if (supply_ == Supply::CONTENDED) return true;
 
-  // An incremental cycle skips the agents on which nothing is granted, so these must not change the verdict.
+  // An agent on which no client would take anything must not change the state here, because an incremental cycle skips
+  // such agents and must get the same result.
   const auto wouldTake = [this](int32_t client) { return visit_.wouldTake(client, stage_); };
   if (std::none_of(waiting.rbegin(), waiting.rend(), wouldTake)) return false;
 
@@ -60,13 +65,15 @@ void Contention::noteAllowances(int client) {
   }
 }
 
-/** False if the allowances cannot fill the agent. */
+/**
+ * Subtracts the agent's slots from the allowed slots. Returns false if the allowances are too small to fill the agent.
+ */
 bool Contention::spendsSlots(int agent) {
   allowedSlots_ -= slots_.on(agent);
   return allowedSlots_ >= 0;
 }
 
-/** Drops satisfied clients from the end of the list until its last two wait. */
+/** Whether at least two clients still wait. Clients that are no longer ready are removed from the end of the list. */
 bool Contention::areSeveralWaiting() {
   while (waiting.size() >= 2) {
     if (!tables_.ready.has(waiting.back())) {
@@ -80,7 +87,7 @@ bool Contention::areSeveralWaiting() {
   return false;
 }
 
-/** Makes competitors of the bystanders that could use the visited agent. Returns whether there are any. */
+/** Turns the bystanders that could use the visited agent into competitors. Returns whether there were any. */
 bool Contention::admitCompetitors() {
   const size_t before = competitors_.size();
   if (before == 0) bystanders_ = waiting;
@@ -98,7 +105,8 @@ Contention::Supply Contention::assessSupply() {
   std::erase_if(competitors_, [this](int32_t client) { return !tables_.ready.has(client); });
   if (competitors_.size() < 2) return Supply::ENOUGH;
 
-  // In a full cluster the sum of all free resources decides, and no agent needs to be read.
+  // A shortcut for a full cluster: if the sum of all free resources holds fewer slots than there are competitors, no
+  // agent needs to be read.
   slots_.begin(competitors_);
   const int kind = agents.scarcestKind(slots_.size);
   const double count = static_cast<double>(competitors_.size());
@@ -117,8 +125,9 @@ Contention::Supply Contention::assessSupply() {
 }
 
 /**
- * The slots that the competitors get, however their tasks are placed. Large tasks leave gaps, which go to small ones
- * out of turn; so a reserve remains from which the other clients catch up. A later filling shares what is left.
+ * The number of slots that the competitors are sure to get, however their tasks are placed. Large tasks leave gaps,
+ * which clients with small tasks fill out of turn. So a reserve is held back, from which the other clients can catch
+ * up. A later filling shares what is left.
  */
 double Contention::certainSlots() {
   const double free = std::min(slots_.refine(), MAX_SLOTS);
@@ -142,14 +151,16 @@ Contention::Supply Contention::setAllowances(double freeSlots) {
   return allowedSlots_ > 0 ? Supply::SHORT : Supply::CONTENDED;
 }
 
-/** Whether a gang or a client without stated demand waits. What these will take is unknown. */
+/** Whether a gang or a client without stated demand is waiting. How much such a client will take is unknown. */
 bool Contention::doOthersWait() {
   bool areAllDivisible = true;
   tables_.ready.forEachWhile([&](int client) { return areAllDivisible = tables_.demands.isDivisible(client); });
   return !areAllDivisible;
 }
 
-/** The tasks that quota would allow if each request were the only one. */
+/**
+ * The sum, over the requests of all competitors, of the tasks that quota would allow if that request were the only one.
+ */
 double Contention::tasksWithinQuota() const {
   const RoleTable& roles = tables_.roles;
   const bool isGoverned = stage_ == 2 && tables_.headroom.requiredAny;
@@ -169,7 +180,10 @@ double Contention::tasksWithinQuota() const {
   return sum;
 }
 
-/** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
+/**
+ * Whether quota is short: the competitors need more than a limit that they share, or more than the guarantees of other
+ * roles leave.
+ */
 bool Contention::isQuotaContended() const {
   const RoleTable& roles = tables_.roles;
   const QuotaHeadroom& headroom = tables_.headroom;

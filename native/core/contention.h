@@ -2,9 +2,9 @@
  * Decides whether the clients with stated demand must share an agent task by task. Twin of
  * src/allocator/engine/contention.ts.
  *
- * An agent costs an offer for each client that gets a part of it. So the first client takes all that fits if there is
- * enough for all, or else up to its allowance: the tasks that DRF gives it of all free resources
- * (docs/internals/allocator/demand.md, "Competing clients").
+ * Dividing an agent is costly, because each client that gets a part needs an offer of its own. So if the cluster has
+ * enough for all clients, the first client takes all that fits. Otherwise it takes up to its allowance: the number of
+ * tasks that DRF gives it out of all free resources (docs/internals/allocator/demand.md, "Competing clients").
  */
 #pragma once
 
@@ -23,15 +23,18 @@ class Contention {
  public:
   Contention(EngineTables& tables, const EngineOptions& options, Visit& visit);
 
-  /** The clients whose demand can be divided. The cycle lists them; some may have got all their tasks since. */
+  /**
+   * The clients whose demand can be served task by task. The cycle lists them once, so some may have got all their
+   * tasks since.
+   */
   std::vector<int32_t> waiting;
 
   void beginStage(int stage, uint32_t salt);
 
-  /** Whether the visited agent must be divided. Called once in a visit. */
+  /** Whether the visited agent must be divided among several clients. A visit calls this at most once. */
   bool mustDivide(int agent);
 
-  /** Call it after a change of the client's allowances. */
+  /** Updates the smallest allowance. Call this after the client's allowances have changed. */
   void noteAllowances(int client);
 
   /** Whether the division of the agent starts with the allowances. */
@@ -41,13 +44,13 @@ class Contention {
   enum class Supply {
     /** The tasks of all competitors fit into the cluster. */
     ENOUGH,
-    /** They do not, and the requests have allowances. */
+    /** Not all tasks fit, so each request has an allowance. */
     SHORT,
     /** Every further agent of the stage is divided task by task. */
     CONTENDED,
   };
 
-  /** The competitors below one top-level role. */
+  /** The demand of the competitors below one top-level role. */
   struct QuotaDemand {
     int clients = 0;
     double tasks = 0;
@@ -68,7 +71,10 @@ class Contention {
 
   EngineTables& tables_;
   Visit& visit_;
-  /** The waiting clients that could use an agent that this stage has visited, and the others. */
+  /**
+   * Competitors are the waiting clients that could use an agent that this stage has visited. The other waiting clients
+   * are bystanders.
+   */
   std::vector<int32_t> competitors_;
   std::vector<int32_t> bystanders_;
   int stage_ = 2;
@@ -77,9 +83,12 @@ class Contention {
   Slots slots_;
   Filling filling_;
   int fillings_ = 0;
-  /** The slots of the allowances, less those of the agents visited since. */
+  /** The slots that all allowances take, minus the slots of the agents visited since the allowances were set. */
   double allowedSlots_ = 0;
-  /** The slots of the smallest allowance that is below the wanted tasks. An agent with no more needs no dry run. */
+  /**
+   * The size in slots of the smallest allowance that is below its request's wanted tasks. An agent with at most this
+   * many slots needs no dry run, because no request can exceed its allowance there.
+   */
   double leastAllowance_ = 0;
 };
 

@@ -8,12 +8,18 @@ namespace mete {
 
 namespace {
 
-/** The memory of an agent is fetched in four steps, so many visits apart; each reads what the last has fetched. */
+/**
+ * An agent's data is prefetched in four steps, this many visits apart. Each step reads what the previous step has
+ * loaded.
+ */
 constexpr size_t PREFETCH_STEP = 3;
 
-/** The candidates are narrowed after so many consecutive visits without a grant, then after twice as many. */
+/** The candidates are narrowed after this many consecutive visits without a grant. The number then doubles. */
 constexpr size_t VAIN_VISITS = 8;
-/** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
+/**
+ * The candidates are narrowed only if more than one agent in this many is a candidate, because narrowing reads all
+ * agents, 32 at a time.
+ */
 constexpr size_t WORTH_NARROWING = 64;
 
 }  // namespace
@@ -40,7 +46,8 @@ void Cycle::start(double run, bool allAgents) {
 
   if (ready.isAny && candidates_.atMost() > 0) runStages(run);
 
-  // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
+  // After a cycle over all agents, the skipped agents have nothing for any client either, so all agents are closed.
+  // That does not hold if `mostGrants` has cut the cycle short.
   if (allAgents && !isFull()) {
     agents.closeAll();
     ready.clearFresh();
@@ -51,7 +58,10 @@ void Cycle::start(double run, bool allAgents) {
   if (ready.allowsOverdraft()) ready.allowOverdraft(false);
 }
 
-/** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
+/**
+ * Opens all agents that this cycle may visit. A closed agent has nothing for the clients within their grant limit, but
+ * may have something for a client that uses its overdraft.
+ */
 void Cycle::openCandidates(bool allAgents) {
   AgentTable& agents = tables_.agents;
   if (allAgents) {
@@ -61,7 +71,7 @@ void Cycle::openCandidates(bool allAgents) {
   }
 }
 
-/** Opens agents for the changes since the last cycle. */
+/** Opens the agents on which changes since the last cycle may allow a grant. */
 void Cycle::reopen() {
   AgentTable& agents = tables_.agents;
   QuotaHeadroom& headroom = tables_.headroom;
@@ -83,8 +93,8 @@ void Cycle::reopen() {
 }
 
 /**
- * Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. That
- * can wait until a cycle has a closed candidate.
+ * Makes a client fresh if its role was activated or consumes less of its quota; the clients of other roles can only get
+ * less than before. This is put off until a cycle has a closed agent to consider.
  */
 void Cycle::refreshRelaxed(bool allAgents) {
   RoleTable& roles = tables_.roles;
@@ -114,11 +124,15 @@ void Cycle::runStages(double run) {
   if (headroom.requiredAny) runStage(run, 1);
   runStage(run, 2);
   headroom.end();
-  // Stage 2 may have met guarantees that `required` still counts, so check again.
+  // Stage 2 may have met guarantees that `required` still counts. So if headroom has reduced an offer, the next cycle
+  // must compute the headroom again.
   quotaMoved = headroom.heldBack > 0;
 }
 
-/** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
+/**
+ * Collects the stated demand of the ready clients. This is put off until the first visit, because in a full cluster a
+ * cycle often has no candidate to visit.
+ */
 METE_NOINLINE void Cycle::readDemands() {
   const DemandTable& demands = tables_.demands;
   hasReadDemands_ = true;
@@ -135,7 +149,7 @@ METE_NOINLINE void Cycle::readDemands() {
 }
 
 void Cycle::runStage(double run, int stage) {
-  // Math.imul takes a run modulo 2^32, too.
+  // The run number is taken modulo 2^32, as `Math.imul` does in the TypeScript engine.
   const uint32_t salt = stageSalt(options_.seed, static_cast<uint32_t>(static_cast<uint64_t>(run)), stage);
   if (isOver(stage) || !visit_.beginStage(run, stage, salt)) return;
 
@@ -151,7 +165,7 @@ void Cycle::runStage(double run, int stage) {
   visitAgents(agent, run, stage);
 }
 
-/** Starts the order of a stage. Returns its first candidate, or -1. */
+/** Starts the order in which a stage visits agents. Returns the first candidate, or -1 if there is none. */
 int Cycle::firstAgent(int stage, uint32_t salt) {
   candidates_.beginStage(stage);
   order_.start(salt, isPermuted());
@@ -200,7 +214,10 @@ bool Cycle::isOver(int stage) const {
   return !tables_.ready.isAny || isFull() || (stage == 1 && !tables_.headroom.requiredAny);
 }
 
-/** Agents are visited in random order: without this, each visit would wait for memory. */
+/**
+ * Prefetches the agents of later visits. Agents are visited in random order, so each visit would otherwise stall on
+ * cache misses.
+ */
 void Cycle::prefetchLater() const {
   const int first = order_.ahead(4 * PREFETCH_STEP);
   if (first < 0) return;
@@ -219,7 +236,7 @@ void Cycle::prefetchLater() const {
   refusals.prefetchNewestClients(order_.ahead(PREFETCH_STEP));
 }
 
-/** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
+/** Whether another visit of an agent that was just visited may grant something, even if nothing else changes. */
 bool Cycle::mayInterest(int agent, double run) const {
   const Agent& a = tables_.agents.agents[agent];
   return a.grantedRun == run || (a.indivisible && (tables_.roles.limitedCount > 0 || tables_.headroom.requiredAny));

@@ -1,9 +1,10 @@
 /**
- * One allocation cycle over the open candidates: stage 1 for unmet guarantees, stage 2 for all clients. Twin of
- * src/allocator/engine/cycle.ts.
+ * Runs one allocation cycle over the candidate agents. Stage 1 serves unmet guarantees, and stage 2 serves all clients.
+ * Twin of src/allocator/engine/cycle.ts.
  *
- * Skipping is exact: an agent is closed only when a visit would grant nothing, and every change that could create
- * demand opens it again or makes a client fresh (docs/internals/allocator/incremental.md).
+ * Skipping closed agents never changes the result. An agent is closed only when a visit would grant nothing, and every
+ * change that could allow a grant either opens the agent again or makes a client fresh
+ * (docs/internals/allocator/incremental.md).
  */
 #pragma once
 
@@ -21,13 +22,16 @@ class Cycle {
  public:
   Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters& counters);
 
-  /** Set when quota, consumption or headroom may have moved since the last cycle. */
+  /** Set when quota, consumption or headroom may have changed since the last cycle. */
   bool quotaMoved = true;
-  /** Set when a client may now accept more than before on any agent. */
+  /** Set when a change may let any client accept more on any agent. The next cycle then opens all agents. */
   bool relaxed = true;
-  /** Maximum number of grants in a cycle; 0: unlimited. */
+  /** The maximum number of grants in a cycle; 0 means no limit. */
   size_t mostGrants = 0;
-  /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
+  /**
+   * With more agents than this, a cycle uses the permuted order if grants are limited or a client states its demand. -1
+   * means that the hashed order is always used.
+   */
   int maxHashed = -1;
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */

@@ -10,12 +10,12 @@ namespace mete {
 namespace {
 
 /**
- * A step of a division takes one task, and one more for each so many that still fit. That bounds the work for tiny
- * tasks; the last steps, which decide the shares, are single tasks.
+ * A step of a division takes one task for every `SINGLE_STEPS` tasks that still fit, rounded up. This bounds the work
+ * for tiny tasks. The last steps, which decide the shares, are still single tasks.
  */
 constexpr double SINGLE_STEPS = 4096;
 
-/** A step of a matching takes one task, and one more for each so many that its request has got. */
+/** A step of a matching takes one task, plus one for every `SINGLE_MATCHES` tasks in the request's portion. */
 constexpr double SINGLE_MATCHES = 256;
 
 }  // namespace
@@ -86,7 +86,8 @@ bool TaskCut::cut(int agent, const std::vector<EngineLot>& agentLots, std::vecto
   if (!count(agent, requests, mode)) return false;
   for (size_t l = 0; l < agentLots.size(); l++) {
     double& needed = needed_[agentLots[l].kind];
-    // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
+    // Ranges and sets are offered whole. But a step of a dry run takes only the items that it needs, because the unused
+    // items will return and serve other clients.
     const bool isCounted =
         mode == CutMode::STEP || mode == CutMode::MATCH || (agentLots[l].flags & LotFlag::NON_SCALAR) == 0;
     if (needed <= 0) {
@@ -106,7 +107,7 @@ bool TaskCut::cut(int agent, const std::vector<EngineLot>& agentLots, std::vecto
   return true;
 }
 
-/** Counts the tasks that fit, request by request, and what they need. */
+/** Counts the tasks that fit, request by request, and adds up what they need. Returns whether any task fits. */
 bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mode) {
   bool any = false;
   tasks.clear();

@@ -20,16 +20,19 @@ struct TaskEntry {
   double amount;
 };
 
-/** Equal tasks that a client waits for. */
+/** A request: a number of equal tasks that a client waits for. */
 struct TaskRequest {
-  /** Index of a set of excluded agents; -1: none. */
+  /** The constraint: an index into the sets of excluded agents, or -1 if the request has none. */
   int32_t constraint;
-  /** Tasks still to be offered. */
+  /** The number of tasks that have yet to be offered. */
   double wanted;
   std::vector<TaskEntry> entries;
-  /** In a dry run, the tasks that it has booked; then those of the next grant. Otherwise 0. */
+  /**
+   * The number of tasks that a dry run has booked for the request, which the next grant then offers. It is 0 at all
+   * other times.
+   */
   double portion = 0;
-  /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
+  /** How many of the wanted tasks DRF gives the request, regardless of agents. Valid only while the supply is short. */
   double allowance = 0;
 };
 
@@ -43,12 +46,14 @@ inline double needOf(const TaskRequest& request, int kind) {
 }
 
 /**
- * The tasks to which an offer is cut: all that fit, the next step of a division, that of a matching, or the portions
- * that a dry run has found.
+ * Selects the tasks to which an offer is cut: all tasks that fit, the next step of a division, the next step of a
+ * matching, or the portions that a dry run has found.
  */
 enum class CutMode { ALL, STEP, MATCH, PORTION };
 
-/** Lots that are not interchangeable with plain amounts, or cannot be divided. */
+/**
+ * Stated tasks do not use lots with these flags, because such lots cannot replace plain amounts or cannot be divided.
+ */
 inline constexpr int NOT_FOR_TASKS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::INDIVISIBLE | LotFlag::SPECIAL;
 
 /** For each constraint, the agents that it excludes. */
@@ -75,7 +80,10 @@ class DemandTable {
 
   void set(int client, std::vector<TaskRequest> requests);
 
-  /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
+  /**
+   * Lowers each amount in `least` to the smallest amount that a waiting task of the client needs. If `isFirst` is true,
+   * the old contents of `least` are ignored.
+   */
   void keepLeast(int client, std::vector<double>& least, bool isFirst) const;
 
   /** Marks the current demand of the client as a gang. */
@@ -86,25 +94,28 @@ class DemandTable {
   /** Whether the client's demand can be served task by task. */
   bool isDivisible(int client) const { return states(client) && !byClient_[client].isGang; }
 
-  /** The wanted tasks of all requests of the client. REQUIRES: the client states a demand. */
+  /** The number of tasks that the client waits for, over all its requests. REQUIRES: the client states a demand. */
   double wantedBy(int client) const;
 
-  /** The client states nothing. */
+  /** Removes the client's stated demand. */
   void drop(int client);
 
-  /** Whether the client waits for anything; true if it states nothing. */
+  /** Whether the client waits for any task. A client that states no demand always counts as waiting. */
   bool isWaiting(int client) const;
 
-  /** Whether the client waits for a task that needs this kind; true if it states nothing. */
+  /** Whether the client waits for a task that needs this kind. Always true for a client that states no demand. */
   bool takes(int client, int kind) const;
 
-  /** Whether the client waits for different tasks, so that a smaller offer may contain others. */
+  /**
+   * Whether the client waits for tasks of several requests. A smaller offer may then contain other tasks than a larger
+   * one.
+   */
   bool isMixed(int client) const;
 
  private:
   struct ClientDemand {
     bool isStated = false;
-    /** A part of a gang's tasks is of no use, so its demand is not divided. */
+    /** A gang needs all its tasks at once, so its demand is never divided. */
     bool isGang = false;
     std::vector<TaskRequest> requests;
   };
@@ -112,21 +123,21 @@ class DemandTable {
   std::vector<ClientDemand> byClient_;
 };
 
-/** Cuts shaped offers to the tasks that fit into them. */
+/** Reduces a shaped offer to the resources that the tasks which fit into it need. */
 class TaskCut {
  public:
   TaskCut(int kinds, const Exclusions& excluded);
 
-  /** The number of tasks in the last cut, for each request. */
+  /** For each request, the number of its tasks in the last cut. */
   std::vector<double> tasks;
-  /** Whether a step takes all that fits of an allowance, instead of one task. */
+  /** Whether a step of a division takes all tasks of an allowance that fit, instead of a single task. */
   bool usesAllowances = false;
-  /** The request that takes a step of a matching. */
+  /** The request for which the current step of a matching is cut. */
   const TaskRequest* matched = nullptr;
 
   /**
-   * Fills `tasks`, and reduces the offer (plain amounts, and an amount for each lot) to what they need; false if none
-   * fits.
+   * Counts the tasks that fit into the offer in `tasks`, and reduces the offer to what these tasks need. The offer
+   * consists of plain amounts and an amount for each lot. Returns false if no task fits.
    */
   bool cut(int agent, const std::vector<EngineLot>& agentLots, std::vector<double>& plain, std::vector<double>& lots,
            std::span<const TaskRequest> requests, CutMode mode);

@@ -1,6 +1,6 @@
 /**
- * Descriptors: the properties of resources except their amounts, by number. Twin of
- * src/allocator/engine/descriptors.ts.
+ * The table of descriptors. A descriptor has all properties of a resource except its amount, and is identified by a
+ * number. Twin of src/allocator/engine/descriptors.ts.
  */
 #pragma once
 
@@ -16,17 +16,17 @@
 namespace mete {
 
 struct Descriptor {
-  /** The thousandths in one copy of an indivisible resource; 1 for other resources. */
+  /** For an indivisible resource, the amount of one copy in thousandths. For other resources, 1. */
   double unit;
   /**
-   * The first descriptor of the same resource. Two descriptors of one resource differ in details that only the caller
-   * knows, such as where a volume is mounted. Their lots combine.
+   * The number of the first descriptor of the same resource. Descriptors with the same identity differ only in details
+   * that the engine does not know, such as where a volume is mounted. Their lots are added up.
    */
   int32_t identity;
   int32_t kind;
   /** The role that the resource is reserved for; -1: none. */
   int32_t role;
-  /** Bits of `LotFlag`; none for a plain resource. */
+  /** The bits of `LotFlag`; 0 for a plain resource. */
   uint8_t flags;
 };
 
@@ -37,17 +37,23 @@ class DescriptorTable {
 
   int size() const { return static_cast<int>(list_.size()); }
 
-  /** `number` is a double, as in a packed lot. */
+  /** The number is passed as a double, because packed lots store it that way. */
   const Descriptor& operator[](double number) const { return list_[static_cast<int32_t>(number)]; }
 
-  /** The key orders the lots of a value, as words in a dictionary. A variant has that of its identity. */
+  /**
+   * Adds a descriptor. The lots of a value are sorted by `key`, in lexicographic order. A further descriptor of a known
+   * resource uses the key of the first one.
+   */
   void add(const Descriptor descriptor, std::vector<double> key) {
     if (descriptor.role >= 0) reservedRoles.insert(descriptor.role);
     list_.push_back(descriptor);
     keys_.push_back(std::move(key));
   }
 
-  /** Negative if the lots of `a` come before those of `b`, and 0 if they combine. */
+  /**
+   * Compares two descriptors. The result is negative if lots of `a` come first, and 0 if both describe the same
+   * resource.
+   */
   int compare(double a, double b) const { return a == b ? 0 : compareKeys((*this)[a].identity, (*this)[b].identity); }
 
  private:

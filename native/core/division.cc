@@ -39,7 +39,7 @@ void Division::rollBack() {
   tables_.headroom.required = required_;
   tables_.headroom.recount();
 
-  // Backwards, because the earliest booking of a top-level role has its original consumption.
+  // Go backwards, because only the earliest booking of a top-level role has saved the role's original consumption.
   for (auto client = booked_.rbegin(); client != booked_.rend(); ++client) {
     const Booking& booking = bookings_[*client];
     std::ranges::copy(booking.consumed, roles.consumed.data() + roles.index(topRoleOf(*client)));

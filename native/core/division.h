@@ -1,8 +1,8 @@
 /**
  * A dry run that divides agents among competing clients. Twin of src/allocator/engine/division.ts.
  *
- * It books one step after the other in the real tables, so that sorters, quota and reservations apply to each. It is
- * then rolled back. What remains is the `portion` of each request, which is granted in one piece on each agent.
+ * The dry run books its steps in the real tables, so that sorters, quota and reservations apply to each step. The
+ * tables are then rolled back. Only the `portion` of each request remains, which is granted in one piece on each agent.
  */
 #pragma once
 
@@ -28,15 +28,17 @@ class Division {
 
   bool hasPortion(int client) const { return bookings_[client].steps > 0; }
 
-  /** The client gets no further step on this agent. */
+  /** Excludes the client from further steps, until `admitAll` is called. */
   void drop(int client) { droppedIn_[client] = serial_; }
 
-  /** Undoes all drops. */
+  /** Lets all dropped clients take steps again. */
   void admitAll() { serial_++; }
 
   bool isDropped(int client) const { return droppedIn_[client] == serial_; }
 
-  /** Books the shaped offer, which has `tasks` for each request of the client. */
+  /**
+   * Books the shaped offer as a step of the client. `tasks` has the number of tasks for each of the client's requests.
+   */
   void book(int agent, int client, Offering& offering, const std::vector<double>& tasks);
 
   /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
@@ -48,9 +50,9 @@ class Division {
  private:
   /** What the dry run has booked for a client. */
   struct Booking {
-    /** The quota consumption of its top-level role before its first step. */
+    /** The quota consumption of the client's top-level role before the client's first step. */
     std::vector<double> consumed;
-    /** What the rollback adds to its sorter nodes. */
+    /** The amounts that the rollback adds to the client's sorter nodes. They are zero or negative. */
     std::vector<double> refund;
     double steps = 0;
   };
@@ -64,9 +66,9 @@ class Division {
   /** Counts the calls of `admitAll`, so that `droppedIn_` needs no clearing. */
   uint64_t serial_ = 0;
   std::vector<uint64_t> droppedIn_;
-  /** By client; later divisions reuse them. */
+  /** The booking of each client. Later divisions reuse the entries. */
   std::vector<Booking> bookings_;
-  /** The clients with steps, in the order of their first ones. */
+  /** The clients for which a step was booked, in the order of their first steps. */
   std::vector<int32_t> booked_;
   /** The free and the required headroom before the first step. */
   std::vector<double> free_;

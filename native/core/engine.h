@@ -1,6 +1,7 @@
 /**
- * The allocation engine: the twin of src/allocator/engine/typescript-engine.ts, function by function, bit for bit.
- * src/allocator/engine/engine.ts documents the calls. The engine has no I/O and does not depend on Node.
+ * The allocation engine: the twin of src/allocator/engine/typescript-engine.ts. Both have the same functions, and their
+ * results are equal bit for bit. src/allocator/engine/engine.ts documents the calls. The engine has no I/O and does not
+ * depend on Node.
  *
  * Numbers arrive as doubles, as in JavaScript, and are validated here. An invalid call throws an EngineError with the
  * same message as the twin and changes nothing, except that `apply` has executed the operations before the invalid one.
@@ -35,7 +36,10 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  /** Executes the operations in `ops[0, length)` of a buffer of `capacity`. REQUIRES: no other thread writes to it. */
+  /**
+   * Executes the operations in `ops[0, length)`. `capacity` is the size of the buffer.
+   * REQUIRES: no other thread writes to the buffer.
+   */
   void apply(const double* ops, size_t capacity, double length) {
     tables_.output.clear();
     interpreter_.apply(ops, capacity, length);
@@ -44,14 +48,14 @@ class Engine {
   /** The output of the last cycle or program. */
   std::span<const double> output() const { return tables_.output.numbers; }
 
-  /** Runs one cycle; its grants are valid until the next. */
+  /** Runs one cycle. The returned grants are valid until the next cycle. */
   const GrantList& cycle(double run, bool allAgents);
   const GrantList& grants() const { return tables_.grants; }
 
   /** The active leaves below `root` in sorted order; valid until the next call. */
   std::span<const int32_t> sort(double root);
 
-  /** As `sort`, in the order of a weighted shuffle. */
+  /** Like `sort`, but in the order of a weighted shuffle. */
   std::span<const int32_t> shuffle(double root, double salt);
 
   /** A node's share, grants, then `kinds` allocated amounts; valid until the next call. */

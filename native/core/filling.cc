@@ -1,4 +1,4 @@
-/** The rounds of a filling. */
+/** Runs the rounds of a filling, with ever smaller steps. */
 #include "core/filling.h"
 
 #include <algorithm>
@@ -11,11 +11,17 @@ namespace mete {
 
 namespace {
 
-/** The steps of a round are so many times smaller than those of the round before. */
+/** Each round divides the size of a step by this factor. */
 constexpr double SCALING = 4;
-/** Small steps do not correct the large ones of a random sorter, so its first round has at least so many. */
+/**
+ * With a random sorter, the first round is split into at least this many steps, because later small steps do not
+ * correct the large ones.
+ */
 constexpr double RANDOM_STEPS = 256;
-/** Bounds a round. Ending it early only leaves more tasks to be divided agent by agent. */
+/**
+ * Limits the steps of a round. If a round ends early, more tasks are left to be divided agent by agent, which is slower
+ * but correct.
+ */
 constexpr size_t MAX_STEPS_PER_CLIENT = 1024;
 
 }  // namespace
@@ -90,7 +96,10 @@ void Filling::bookRound(double step) {
   }
 }
 
-/** Books the tasks of `step` slots, at least one, as far as quota allows; false if the cluster is too full. */
+/**
+ * Books as many tasks as fill `step` slots, at least one, as far as the role's quota allows. Returns false if the free
+ * slots or the surplus headroom are too small for the step.
+ */
 bool Filling::takesStep(Member& member, double step) {
   Quota& quota = *member.quota;
   TaskRequest& request = *nextRequest(member.client);

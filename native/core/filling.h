@@ -2,9 +2,10 @@
  * Progressive filling: shares a number of slots among competing clients in the order of the sorters, within quota and
  * regardless of agents. The result is the `allowance` of each request. Twin of src/allocator/engine/filling.ts.
  *
- * The work grows with the logarithm of the tasks. A round books large steps until one does not fit. A client was the
- * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
- * last steps back, and continues with smaller ones. The final round allocates single tasks.
+ * The filling works in rounds, so that its cost grows only with the logarithm of the number of tasks. A round books
+ * large steps until one does not fit. Each client was first in the order when it took its last step, so only that step
+ * can exceed its fair share. The next round undoes each client's last step, and continues with smaller steps. The final
+ * round allocates single tasks.
  */
 #pragma once
 
@@ -36,16 +37,16 @@ class Filling {
   /** The quota of a top-level role. */
   struct Quota {
     std::vector<double> left;
-    /** 1 for the kinds that come from the role's guarantee. The others come from the surplus. */
+    /** For each kind, 1 if it is taken from the role's guarantee, and 0 if it is taken from the surplus headroom. */
     std::vector<uint8_t> isGuaranteed;
-    /** Whether it has cut a step of this round. */
+    /** Whether the quota has reduced a step in this round. */
     bool isReached = false;
   };
 
   struct Member {
     int client;
     Quota* quota;
-    /** Its last step of this round. */
+    /** The request and the number of tasks of the client's last step in this round. */
     TaskRequest* lastRequest = nullptr;
     double lastTasks = 0;
   };

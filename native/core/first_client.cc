@@ -17,7 +17,8 @@ int FirstClient::firstBelow(int parent, Tree tree) {
   ReadyClients& ready = tables_.ready;
   const std::span<const int32_t> children = tables_.forest.children(parent);
 
-  // A step moves one child. If the last skipped child has kept its place, so have those before it.
+  // Resume after the children that the last search skipped. A step moves only one child, so if the last skipped child
+  // is still in its position, the children before it are too.
   const auto skipped = skipped_.find(parent);
   const bool isKept = skipped != skipped_.end() && children[skipped->second.count - 1] == skipped->second.last;
   const size_t from = isKept ? skipped->second.count : 0;

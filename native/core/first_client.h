@@ -21,7 +21,7 @@ inline constexpr int NO_CLIENT = -1;
 
 class FirstClient {
  public:
-  /** A client for which `canStep` is false never can again, until the next `begin`. */
+  /** Once `canStep` is false for a client, it must stay false until the next `begin`. */
   FirstClient(EngineTables& tables, const EngineOptions& options, std::function<bool(int)> canStep)
       : tables_(tables), options_(options), canStep_(std::move(canStep)) {}
 
@@ -29,11 +29,14 @@ class FirstClient {
     if (!skipped_.empty()) skipped_.clear();
   }
 
-  /** The client, or `NO_CLIENT`. Random sorters draw their order with the salt. */
+  /** Returns the first client that can take a step, or `NO_CLIENT`. Random sorters derive their order from the salt. */
   int find(uint32_t salt);
 
  private:
-  /** The first children of a sorter node, which lead to no further step. */
+  /**
+   * The first `count` children of a sorter node, below which no client can take a step. `last` is the last of these
+   * children.
+   */
   struct Skipped {
     size_t count;
     int last;

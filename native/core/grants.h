@@ -17,13 +17,13 @@ namespace mete {
 struct Grant {
   int32_t client;
   int32_t agent;
-  /** Numbers the values of a cycle from 0, in order of their first grants. */
+  /** The index of the grant's value among the values of the cycle, in the order of their first grants. */
   int32_t value;
   /** The position of the value in the output. */
   int32_t offset;
 };
 
-/** The caller reads a grant as so many integers. */
+/** The caller reads each grant as this many integers. */
 inline constexpr size_t GRANT_STRIDE = 4;
 static_assert(sizeof(Grant) == GRANT_STRIDE * sizeof(int32_t));
 
@@ -32,7 +32,10 @@ class GrantList {
   GrantList(ValueStore& values, Output& output) : values_(values), output_(output) {}
 
   std::vector<Grant> records;
-  /** The values by `Grant::value`. The list has a reference, since most are given back before the next cycle. */
+  /**
+   * The granted values, indexed by `Grant::value`. The list holds a reference to each, because most of them are
+   * returned before the next cycle.
+   */
   std::vector<Value> granted;
 
   size_t count() const { return records.size(); }
@@ -49,7 +52,7 @@ class GrantList {
     granted.clear();
   }
 
-  /** Fetches a later value, for a caller that reads them in order. */
+  /** Prefetches a value that comes later than `at`, for a caller that reads the values in order. */
   void prefetchAfter(size_t at) const {
     if (at + VALUES_AHEAD < granted.size()) values_.prefetchHead(granted[at + VALUES_AHEAD]);
   }
@@ -77,7 +80,9 @@ class GrantList {
 
   ValueStore& values_;
   Output& output_;
-  /** The grants of earlier cycles. A value's mark is the number, counted over all cycles, of the grant that wrote it.
+  /**
+   * The number of grants in all earlier cycles. When a grant writes a value to the output, the value is marked with the
+   * grant's number, counted over all cycles. So marks from earlier cycles need no clearing.
    */
   double earlier_ = 0;
 };

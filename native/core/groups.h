@@ -14,7 +14,7 @@ class Groups {
  public:
   int groupOf(int item) const { return static_cast<size_t>(item) < items_.size() ? items_[item].group : NO_GROUP; }
 
-  /** In no particular order; valid until the next change. */
+  /** The members of a group, in no particular order. The list is valid until the next change. */
   std::span<const int32_t> members(int group) const {
     if (static_cast<size_t>(group) >= lists_.size()) return {};
     return lists_[group];
@@ -41,7 +41,7 @@ class Groups {
  private:
   struct Item {
     int32_t group = NO_GROUP;
-    /** The index in the list of its group. */
+    /** The item's index in the list of its group. */
     int32_t place = 0;
   };
 

@@ -87,7 +87,7 @@ double HierarchicalShares::shareOf(int node) const {
   return share / forest_.weight(node);
 }
 
-/** REQUIRES: the sum of an internal node is up to date. */
+/** Whether the node cannot get more resources. REQUIRES: if the node is internal, its sum is up to date. */
 bool HierarchicalShares::isBlocked(int node) const {
   if (isInternal(node)) return nodes_[node].blocked;
   if (forest_.state(node) == NodeState::INACTIVE) return true;

@@ -2,8 +2,8 @@
  * Shares of dynamic hierarchical DRF (H-DRF, Bhattacharya et al., SoCC 2013) for the tree of roles. Twin of
  * src/allocator/engine/hierarchical-shares.ts, which explains the algorithm.
  *
- * Sums are computed on demand. Invariants: if `fresh` is 0 for a node, it is 0 for all its ancestors; the sum of a node
- * is fresh only if those of all its descendants are.
+ * Sums are computed on demand. Invariants: if `fresh` is 0 for a node, it is 0 for all its ancestors. The sum of a node
+ * is up to date only if the sums of all its descendants are.
  */
 #pragma once
 
@@ -30,12 +30,12 @@ class HierarchicalShares {
   void add(int node, int parent);
   void remove(int node, int parent);
 
-  /** Invalidates the sum of a node; true if it was valid. */
+  /** Invalidates the sum of a node. Returns false if it had been invalidated already. */
   bool invalidate(int node);
   /** Invalidates all sums after a change of totals. */
   void invalidateAll() { epoch_++; }
 
-  /** Updates the set of exhausted kinds; true if it changed. */
+  /** Updates the set of exhausted kinds. Returns whether the set has changed. */
   bool updateSaturated();
 
   /** The weighted dominant share of a node of the role tree; exhausted kinds do not count. */
@@ -48,7 +48,7 @@ class HierarchicalShares {
     int32_t previous = -1;
     bool member = false;
     bool blocked = false;
-    /** The epoch of the sum; 0: out of date. */
+    /** The epoch in which the node's sum was computed; 0 if the sum was invalidated. */
     uint64_t fresh = 0;
   };
 

@@ -1,6 +1,8 @@
 /**
- * Holdings: for each agent, its clients and the value that each one holds there, oldest first. Twin of
- * src/allocator/engine/holdings.ts. The caller counts the references of the values.
+ * Holdings: for each agent, the clients that hold resources there, and the value that each one holds, oldest first.
+ * Twin of src/allocator/engine/holdings.ts.
+ *
+ * The table does not count references to the values; its caller does.
  */
 #pragma once
 
@@ -13,15 +15,18 @@
 
 namespace mete {
 
-/** Stands for a framework that an agent has reported, and that is no client yet. An agent may have several. */
+/**
+ * Takes the place of the client in a holding of a framework that an agent has reported, but that is not a client yet.
+ * An agent may have several such holdings.
+ */
 inline constexpr int UNCLAIMED = -1;
 
 class HoldingTable {
  public:
-  /** Makes room for the agents below `idLimit`. */
+  /** Makes room for all agent ids below `idLimit`. */
   void reserve(size_t idLimit) { lists_.reserve(idLimit); }
 
-  /** The number of holdings on an agent. Their places are below it. */
+  /** The number of holdings on an agent. A holding's place is its index among them. */
   int count(int agent) const { return lists_.count(agent); }
 
   int agentCount(int client) const {
@@ -32,7 +37,7 @@ class HoldingTable {
   Value value(int agent, int place) const { return lists_.entry(agent, place)[VALUE]; }
   void setValue(int agent, int place, Value value) { lists_.entry(agent, place)[VALUE] = value; }
 
-  /** The steps that fetch an agent's holdings; the second reads what the first has fetched. */
+  /** Prefetching an agent's holdings takes two steps. `prefetchEntries` reads what `prefetchList` has loaded. */
   void prefetchList(int agent) const { lists_.prefetchList(agent); }
   void prefetchEntries(int agent) const { lists_.prefetchEntries(agent); }
 
@@ -55,7 +60,7 @@ class HoldingTable {
   }
 
  private:
-  /** The cells of a holding: client, value. */
+  /** A holding has two integers: the client and the value. */
   static constexpr int WIDTH = 2;
   static constexpr int VALUE = 1;
 

@@ -1,10 +1,13 @@
-/** Hints for the compiler, where it can express them. Left alone, it stops inlining before it reaches the hot paths. */
+/**
+ * Inlining hints, for compilers that support them. Without the hints, the compiler stops inlining before it reaches the
+ * hot paths.
+ */
 #pragma once
 
 #if defined(__GNUC__) || defined(__clang__)
 /** Inlines all calls within a function. */
 #define METE_FLATTEN [[gnu::flatten]]
-/** Keeps a rare path out of its callers. */
+/** Prevents the inlining of a function that is rarely called. */
 #define METE_NOINLINE [[gnu::noinline]]
 #else
 #define METE_FLATTEN

@@ -14,7 +14,10 @@ class Interpreter {
  public:
   Interpreter(EngineTables& tables, Cycle& cycle, int kinds) : operands_(tables, cycle, kinds) {}
 
-  /** Executes `ops[0, length)` of a buffer of `capacity`. REQUIRES: no other thread writes to `ops`. */
+  /**
+   * Executes the operations in `ops[0, length)`. `capacity` is the size of the buffer.
+   * REQUIRES: no other thread writes to the buffer.
+   */
   void apply(const double* ops, size_t capacity, double length);
 
  private:

@@ -15,7 +15,7 @@ struct Digits {
   int point = 0;
 };
 
-/** The shortest digits that parse to `value`; if there are several, the nearest. */
+/** The shortest sequence of digits that parses to `value`. If there are several, the one nearest to `value`. */
 Digits shortestDigits(double value) {
   char text[40];
   for (int precision = 0; precision <= 16; precision++) {

@@ -13,7 +13,7 @@ namespace {
 constexpr int DIGIT_BITS = 11;
 constexpr uint32_t DIGIT_VALUES = 1U << DIGIT_BITS;
 constexpr int DIGITS = 3;
-/** Up to this number all agents are sorted at once; of more agents, about half this number. */
+/** Up to this many agents are all sorted at once. If there are more, the first sorted part has about half this many. */
 constexpr size_t FEW_AGENTS = 64;
 constexpr uint64_t KEYS = uint64_t{1} << 32;
 
@@ -34,7 +34,7 @@ void KeyOrder::insert(Entry entry) {
   sorted_[at] = entry;
 }
 
-/** Sorts the rest by radix; it becomes the current part. */
+/** Sorts the remaining agents with a radix sort, and makes them the part that `next` reads. */
 METE_NOINLINE void KeyOrder::sortRest() {
   std::array<std::array<uint32_t, DIGIT_VALUES>, DIGITS> places{};
   for (const Entry& entry : rest_) {

@@ -1,6 +1,9 @@
 /**
- * Sorts agents by random 32-bit keys; equal keys keep their order. Twin of src/allocator/engine/key-order.ts. Most
- * stages end after a few agents, so those with the lowest keys are sorted first, and the rest only if it is needed.
+ * Sorts agents by random 32-bit keys. Agents with equal keys keep their order. Twin of
+ * src/allocator/engine/key-order.ts.
+ *
+ * Most stages end after a few agents. So the agents with the lowest keys are sorted first, and the rest only if they
+ * are needed.
  */
 #pragma once
 
@@ -13,7 +16,7 @@ namespace mete {
 
 class KeyOrder {
  public:
-  /** Empties the order, for at most `count` agents. */
+  /** Empties the order, and prepares it for at most `count` agents. */
   void start(size_t count);
 
   /** REQUIRES: no call of `next` since `start`. */
@@ -46,11 +49,11 @@ class KeyOrder {
   void insert(Entry entry);
   void sortRest();
 
-  /** The current part in order, and all that comes after it. */
+  /** `sorted` has the part that `next` is reading. `rest` has the agents after that part, not yet sorted. */
   AlignedVector<Entry> sorted_;
   AlignedVector<Entry> rest_;
   size_t at_ = 0;
-  /** Keys below it belong to the first part. */
+  /** Agents with keys below this limit belong to the part that is sorted first. */
   uint64_t limit_ = 0;
 };
 

@@ -1,4 +1,4 @@
-/** Totals, grants and releases. */
+/** Records the totals of agents, grants and releases in the ledger. */
 #include "core/ledger.h"
 
 #include "core/inlining.h"
@@ -56,7 +56,7 @@ METE_NOINLINE void Ledger::recount(int agent) {
   Value rest = values_.keep(totals_[agent]);
   overcommitted.remove(agent);
 
-  // One holding at a time: in the sum of several, a port that is held twice would count once.
+  // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
   for (int place = 0; place < holdings_.count(agent); place++)
     rest = without(agent, rest, holdings_.value(agent, place));
   setFree(agent, rest);
@@ -134,7 +134,10 @@ bool Ledger::releaseHolding(int client, int agent) {
   return true;
 }
 
-/** Counts `sign` times a value for a client in sorters and quota. Returns the flags that any of its lots has. */
+/**
+ * Adds a value to the client's allocation in the sorters and in quota, or subtracts it if `sign` is -1. Returns the
+ * union of the flags of the value's lots.
+ */
 int Ledger::count(int client, int agent, Value value, double sign, double grants) {
   const Client& c = roles_.clients[client];
   const int flags = values_.sum(value, sign, amounts_, governed_);
@@ -146,7 +149,10 @@ int Ledger::count(int client, int agent, Value value, double sign, double grants
   return flags;
 }
 
-/** Adds copies of a value's shared lots to a client and its role in the sorters; -1 removes them. */
+/**
+ * Adds the copies of a value's shared lots to the sorter nodes of a client and its role, or removes them if `sign` is
+ * -1.
+ */
 METE_NOINLINE void Ledger::countShared(int client, int agent, Value value, double sign) {
   const Client& c = roles_.clients[client];
   for (const double *lot = values_.begin(value), *end = values_.end(value); lot < end; lot = lotEnd(lot)) {
@@ -168,7 +174,10 @@ void Ledger::addToHolding(int client, int agent, Value value) {
   values_.drop(before);
 }
 
-/** Subtracts held resources from free ones, whose reference it takes. Notes if they do not suffice. */
+/**
+ * Returns `free` minus `held`, and marks the agent as overcommitted if `free` does not contain `held`. Shared lots are
+ * not subtracted. Takes over the caller's reference to `free`.
+ */
 Value Ledger::without(int agent, Value free, Value held) {
   const Value taken = values_.nonShared(held);
   if (!values_.contains(free, taken)) overcommitted.add(agent);
@@ -179,7 +188,9 @@ Value Ledger::without(int agent, Value free, Value held) {
   return rest;
 }
 
-/** Takes the reference of `free`. */
+/**
+ * Sets the agent's free resources, and offers those that are not withheld. Takes over the caller's reference to `free`.
+ */
 void Ledger::setFree(int agent, Value free) {
   Withheld* withheld = withheldOn(agent);
   if (withheld == nullptr) return agents_.setAvailable(agent, free);

@@ -4,9 +4,9 @@
  * Invariants between operations:
  *
  * 1. What is free on an agent is its total minus all its holdings. Shared lots stay free while they are held.
- * 2. The table of agents offers what is free, except what the caller withholds.
+ * 2. The agent table offers all that is free, except what the caller withholds.
  * 3. Sorters and quota count each holding of a client. No holding is empty, and its client exists.
- * 4. An agent is overcommitted if its total lacks a part of its holdings, as after it has shrunk.
+ * 4. An agent is overcommitted if its total does not contain all its holdings, for example after the agent has shrunk.
  */
 #pragma once
 
@@ -32,7 +32,7 @@ class Ledger {
 
   AgentSet overcommitted;
 
-  /** Makes room for all numbers that the table of agents has room for. */
+  /** Makes room for every agent id that the agent table has room for. */
   void reserve();
 
   /** Drops the total and the holdings of an agent. */
@@ -49,32 +49,38 @@ class Ledger {
   /** Sets the resources that cycles must not offer on an agent. */
   void withhold(int agent, Value wanted);
 
-  /** What is free on an agent, withheld or not. The caller gets a reference. */
+  /** Returns all free resources of an agent, including withheld ones. The caller gets a reference to the value. */
   Value free(int agent);
 
-  /** Books a grant of a cycle, which counts all but its shared lots itself. REQUIRES: the agent offers the value. */
+  /**
+   * Moves the resources of a grant from the agent to the client. Only shared lots are counted in the sorters here; the
+   * cycle counts all other lots itself. REQUIRES: the agent offers the value.
+   */
   void grant(int client, int agent, Value granted);
 
-  /** As `grant`, for all that the agent offers. REQUIRES: that has no shared lots. */
+  /** Like `grant`, for all resources that the agent offers. REQUIRES: the agent offers no shared lots. */
   void grantAll(int client, int agent);
 
-  /** Gives resources to a client outside of a cycle, and counts them with so many grants. */
+  /** Gives resources to a client outside of a cycle. The sorters count them as `grants` grants. */
   void hold(int client, int agent, Value value, double grants);
 
   /**
-   * Frees resources that the caller has subtracted from a client's holding, and removes the holding if it is empty.
-   * REQUIRES: `finishReleases` follows when all that was subtracted is released.
+   * Frees resources that the caller has already subtracted from a client's holding, and removes the holding if it is
+   * empty. REQUIRES: the caller calls `finishReleases` once it has released all that it subtracted.
    */
   void release(int client, int agent, Value released);
 
-  /** What is released on an overcommitted agent may not be there any more, so it is counted anew. */
+  /**
+   * Recomputes the free resources of the overcommitted agents that had a release. The released resources cannot simply
+   * be added, because such an agent may no longer have them.
+   */
   void finishReleases();
 
-  /** Frees all that a client holds on an agent; false if that is nothing. */
+  /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
   bool releaseHolding(int client, int agent);
 
  private:
-  /** What the caller withholds on an agent, and the part of it that is free. */
+  /** `wanted` is what the caller wants to withhold on an agent. `kept` is the part of that which is free. */
   struct Withheld {
     Value wanted;
     Value kept;
@@ -95,9 +101,9 @@ class Ledger {
   SharedHolds& holds_;
   std::vector<Value> totals_;
   std::unordered_map<int, Withheld> withheld_;
-  /** The overcommitted agents on which resources were released. */
+  /** The overcommitted agents on which resources were released. `finishReleases` recomputes their free resources. */
   std::vector<int32_t> uncounted_;
-  /** The scalars of the value that is being counted, and the part of them under quota. */
+  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
   std::vector<double> amounts_;
   std::vector<double> governed_;
 };

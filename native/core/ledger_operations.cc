@@ -138,7 +138,7 @@ void endOneFilter(Operands& p) {
   p.tables.agents.openAgent(agent);
 }
 
-/** The filters of a whole run expire together. */
+/** Executes all consecutive END_FILTER operations in one loop, because the filters of a whole run expire together. */
 METE_FLATTEN void endFilter(Operands& p) {
   do {
     endOneFilter(p);

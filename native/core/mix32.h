@@ -8,7 +8,7 @@
 
 namespace mete {
 
-/** Bijective scrambling of a 32-bit integer. */
+/** Scrambles a 32-bit integer. Different inputs give different results. */
 constexpr uint32_t mix32(uint32_t value) {
   uint32_t x = value;
   x ^= x >> 16;

@@ -82,7 +82,7 @@ bool Offering::beginRole(int agent, int role) {
   return any;
 }
 
-/** Selects the resources of the role that the client's capabilities cover. */
+/** Sets the offer to the resources that the role may use and that the client's capabilities (`can`) allow. */
 void Offering::readable(int agent, int can) {
   const Lots& agentLots = agents_.lots(agent);
   copyAmounts(plain.data(), agents_.plain(agent), kinds_);
@@ -92,7 +92,10 @@ void Offering::readable(int agent, int can) {
   }
 }
 
-/** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: each cut is recorded. */
+/**
+ * Reduces the amounts that count for quota to the budget, and subtracts them from the budget. If `isHeadroom` is true,
+ * each reduction is recorded as caused by headroom.
+ */
 void Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts,
                    bool isHeadroom) {
   for (int k = 0; k < kinds_; k++) {
@@ -182,7 +185,7 @@ bool Offering::shapeGuarantee(int agent, int role, int can) {
   return true;
 }
 
-/** Resources that go along with a guarantee stay within the role's limits and the surplus headroom. */
+/** Cuts the resources that are offered in addition to a guarantee to the role's limits and to the surplus headroom. */
 void Offering::cutAdditional(const Lots& agentLots, int role) {
   if (roles_.roles[role].hasLimits) {
     budgetFromLimits(role);

@@ -26,54 +26,69 @@ class Offering {
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   std::vector<double> plain;
   std::vector<double> lots;
-  /** After `settle`: all granted scalar amounts except shared lots. */
+  /** The scalar amounts of the grant, without shared lots. `settle` writes them. */
   std::vector<double> allocated;
-  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each one once. */
+  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each shared lot only once. */
   std::unordered_set<uint64_t> grantedShared;
 
   /** Shapes an offer of all available resources of the agent. */
   void takeAll(int agent);
 
-  /** Stage 2: whether limits or headroom leave nothing for the role on an agent with plain resources only. */
+  /**
+   * For stage 2: whether the agent has only plain resources, and limits or headroom leave none of them for the role.
+   */
   bool isPointless(int agent, int role);
 
   /**
-   * Stage 2: whether headroom leaves too little of the agent for any client: less than `least` (null: no limit), or
-   * than every minimum. REQUIRES: the agent has no indivisible lots, so no client can get more than this cut.
+   * For stage 2: whether headroom leaves too little of the agent for any client. Too little means less than `least`, if
+   * that is given, or less than every minimum.
+   * REQUIRES: the agent has no indivisible lots. Only then is this the most that a client can get.
    */
   bool isWithheld(int agent, const double* least);
 
-  /** Finds which lots the role may use; false when nothing is left for the role. */
+  /** Finds the agent's lots that the role may use. Returns false if the agent has nothing left for the role. */
   bool beginRole(int agent, int role);
 
-  /** Stage 2: shapes the client's offer; false if it is empty. REQUIRES: `beginRole`. */
+  /** Shapes the client's offer in stage 2. Returns false if the offer is empty. REQUIRES: `beginRole` was called. */
   bool shape(int agent, int role, int can);
 
   /**
-   * Stage 1: shapes an offer that makes progress on the role's guarantee, with the resources that go along; false
-   * without progress. REQUIRES: `beginRole`.
+   * Shapes the client's offer in stage 1: the resources that count towards the role's unmet guarantee, and the
+   * additional resources that are offered with them. Returns false if nothing counts towards the guarantee.
+   * REQUIRES: `beginRole` was called.
    */
   bool shapeGuarantee(int agent, int role, int can);
 
-  /** After a cut of the shaped offer: cuts what meets guarantees, too. False if a guarantee makes no progress. */
+  /**
+   * After the shaped offer was reduced, reduces the part that counts towards the guarantee to match. Returns false if
+   * the offer is for a guarantee and nothing of that part remains.
+   */
   bool trimGuarantee(int agent);
 
   /** Whether the shaped offer reaches the client's minimum; ranges and sets count by their items. */
   bool reachesMinimum(int agent, int minimum);
 
-  /** Whether the shaped offer is all that the agent has left, without shared lots. */
+  /** Whether the shaped offer is all that the agent has left, and contains no shared lots. */
   bool isWhole(int agent) const;
 
-  /** The shaped offer as a value; the caller gets its reference. Ranges and sets are whole. */
+  /**
+   * Returns the shaped offer as a value, and gives the caller a reference to it. Ranges and sets are included whole.
+   */
   Value toValue(int agent);
 
   /** Removes shared lots from the shaped offer. A dry run cannot book them, and no task needs them. */
   void dropShared(int agent);
 
-  /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
+  /**
+   * Counts the shaped offer in the role's quota consumption and guarantee, and writes `allocated`. It does not remove
+   * the resources from the agent.
+   */
   void settle(int agent, int top);
 
-  /** As `settle` for all that an agent has left, without a shaped offer. REQUIRES: stage 2, a uniform agent. */
+  /**
+   * Like `settle`, for all that the agent has left. No offer needs to be shaped first.
+   * REQUIRES: the cycle is in stage 2, and the agent is uniform.
+   */
   void settleAll(int agent, int top);
 
  private:
@@ -92,7 +107,7 @@ class Offering {
   QuotaHeadroom& headroom_;
   ValueStore& values_;
   const int kinds_;
-  /** Part of the offer that meets guarantees (stage 1). */
+  /** In stage 1, the part of the offer that counts towards the role's guarantee. */
   std::vector<double> guaranteedPlain_;
   std::vector<double> guaranteedLots_;
   bool guaranteed_ = false;

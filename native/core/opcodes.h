@@ -1,6 +1,6 @@
 /**
  * The instruction set of an engine. src/allocator/engine/opcodes.ts documents the operations and their operands. Codes
- * are never reused, and identical there.
+ * are never reused, and are the same in both files.
  */
 #pragma once
 
@@ -84,7 +84,6 @@ struct NodeState {
   enum State : uint8_t { FREE = 0, INTERNAL = 1, ACTIVE = 2, INACTIVE = 3 };
 };
 
-/** Flags of a lot. */
 struct LotFlag {
   enum Flag : uint8_t {
     NON_SCALAR = 1,
@@ -97,10 +96,10 @@ struct LotFlag {
   };
 };
 
-/** Lot flags that keep a lot out of the quantities which quota and headroom count. */
+/** A lot with one of these flags does not count for quota or headroom. */
 inline constexpr int OUTSIDE_QUOTA = LotFlag::NON_SCALAR | LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED;
 
-/** Lot flags that need a capability of the client; without it the lot is not offered. */
+/** A lot with one of these flags is offered only to a client that has the matching capability. */
 inline constexpr int LOT_BARS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::REFINED;
 
 }  // namespace mete

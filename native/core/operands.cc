@@ -113,7 +113,10 @@ Value Operands::value() {
   return tables.values.make(ops_ + begin, ops_ + end);
 }
 
-/** Skips a valid lot of a value that ends at `end`. The order of lots is not checked: it cannot affect memory. */
+/**
+ * Validates and skips one lot of a value that ends at `end`. The order of lots is not checked, because a wrong order
+ * cannot corrupt memory.
+ */
 void Operands::checkLot(size_t end) {
   const DescriptorTable& descriptors = tables.values.descriptors;
   if (at_ + LOT_HEAD > end) fail("has a cut off lot");

@@ -1,9 +1,9 @@
 /**
- * Reads and validates the operands of operations (see opcodes.h) in order. Twin of src/allocator/engine/operands.ts.
+ * Reads and validates the operands of operations (see opcodes.h). Twin of src/allocator/engine/operands.ts.
  *
- * Every operand is validated, so an invalid program cannot corrupt memory: it throws an EngineError with the operation
- * and its position. Numbers are finite and at most 2^63 in size, so that no sum of them becomes infinite or NaN; only
- * limits may be infinite.
+ * Every operand is validated, so an invalid program cannot corrupt memory. It causes an EngineError that names the
+ * operation and its position. Numbers must be finite and at most 2^63 in magnitude, so that no sum of them becomes
+ * infinite or NaN. Only limits may be infinite.
  */
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace mete {
 
-/** An invalid call. It becomes a RangeError with the same message as in TypeScript. */
+/** The error for an invalid call. The addon turns it into a RangeError with the same message as in TypeScript. */
 class EngineError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -48,13 +48,13 @@ class Operands {
 
   bool atEnd() const { return at_ >= end_; }
 
-  /** The code of the next operation. REQUIRES: not at the end. */
+  /** Reads the code of the next operation. REQUIRES: the program has not ended. */
   double opcode() {
     opAt_ = at_;
     return ops_[at_++];
   }
 
-  /** Begins the next operation if it has this code. */
+  /** Begins the next operation only if it has this code, and returns whether it does. */
   bool takeOpcode(int code) {
     if (atEnd() || ops_[at_] != code) return false;
     opcode();
@@ -63,7 +63,10 @@ class Operands {
 
   [[noreturn]] void fail(const std::string& reason) const;
 
-  /** The number `steps` after the next one if it could be an id, otherwise -1. To prefetch what is needed later. */
+  /**
+   * Peeks at the number that comes `steps` after the next one, so that its data can be prefetched. Returns -1 if the
+   * number cannot be an id.
+   */
   int idAhead(size_t steps) const {
     if (at_ + steps >= end_) return -1;
     const double value = ops_[at_ + steps];
@@ -73,26 +76,26 @@ class Operands {
   double number();
   double weight();
   double positive();
-  /** An integer in [low, high). REQUIRES: the range is within that of 64-bit integers. */
+  /** Reads an integer in [low, high). REQUIRES: both bounds fit into 64-bit integers. */
   int64_t integer(double low, double high) {
     const double value = next();
     if (!(value >= low && value < high)) failOperand(value);
-    // Without SSE4.1, std::floor is a call.
+    // A cast is faster than std::floor, which is a function call without SSE4.1.
     const auto whole = static_cast<int64_t>(value);
     if (static_cast<double>(whole) != value) failOperand(value);
     return whole;
   }
-  /** As `integer`, for small ranges. */
+  /** Like `integer`, for ranges that fit into an int. */
   int smallInteger(int low, int high) { return static_cast<int>(integer(low, high)); }
   int id() { return smallInteger(0, MAX_ID); }
-  /** An id, or -1. */
+  /** Reads an id, or -1. */
   int idOrNone() { return smallInteger(-1, MAX_ID); }
-  /** The number of items that follow. */
+  /** Reads the number of items that follow. */
   int count() { return smallInteger(0, MAX_ID); }
-  /** A number of copies; negative removes copies. */
+  /** Reads a number of copies. A negative number removes copies. */
   int copies() { return smallInteger(-MAX_ID, MAX_ID); }
   uint32_t word() { return static_cast<uint32_t>(integer(0, 4294967296.0)); }
-  /** An id that may be new. Ids are dense: one far beyond the table is an error. */
+  /** Reads an id that may be new. Ids must be dense, so an id far beyond the table's capacity is an error. */
   int freshId(int capacity);
 
   void existing(bool exists, const char* what) const {
@@ -106,9 +109,9 @@ class Operands {
 
   /** Reads a vector of `kinds` numbers and returns a pointer to it. */
   const double* vector();
-  /** As `vector`; Infinity stands for no limit. */
+  /** Like `vector`, but also accepts Infinity, which stands for no limit. */
   const double* limits();
-  /** Reads a value into the store. The caller gets its reference, and must drop it even if a later check fails. */
+  /** Reads a value into the store. The caller gets a reference, and must drop it even if a later check fails. */
   Value value();
 
  private:
@@ -139,7 +142,7 @@ struct Operation {
   Handler handler;
 };
 
-// The operations by topic.
+// The handlers of the operations, by topic.
 std::span<const Operation> sorterOperations();
 std::span<const Operation> clientOperations();
 std::span<const Operation> agentOperations();

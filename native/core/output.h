@@ -1,4 +1,7 @@
-/** The numbers that a cycle or an operation hands to the caller. Twin of src/allocator/engine/output.ts. */
+/**
+ * The output buffer: the numbers that a cycle or an operation returns to the caller. Twin of
+ * src/allocator/engine/output.ts.
+ */
 #pragma once
 
 #include <vector>

@@ -7,8 +7,8 @@
  * - `descriptor, -n`, then n numbers: the begin and the end of each range. The ranges are sorted, and neither overlap
  *   nor touch. A set consists of the ranges of its items' numbers.
  *
- * The functions take a lot by its first number. Those that compute a lot write it to `out`, and return its end. It is
- * never longer than both operands together.
+ * The functions identify a lot by a pointer to its first number. A function that computes a lot writes it to `out`, and
+ * returns its end. The result is never longer than both operands together.
  */
 #pragma once
 
@@ -17,7 +17,7 @@
 
 namespace mete {
 
-/** The numbers of a lot before its ranges. */
+/** Each lot starts with this many numbers. Its ranges, if it has any, follow them. */
 inline constexpr ptrdiff_t LOT_HEAD = 2;
 
 inline const double* lotEnd(const double* lot) {
@@ -39,7 +39,7 @@ inline double* copyLot(const double* lot, double* out) {
   return out + LOT_HEAD;
 }
 
-/** Whether lot `a` has all of lot `b`. REQUIRES: they are of the same resource. */
+/** Whether lot `a` contains lot `b`. REQUIRES: both lots are of the same resource. */
 inline bool containsLot(const double* a, const double* b) {
   if (a[1] > 0) return a[1] >= b[1];
 
@@ -90,7 +90,7 @@ inline double* subtractRanges(const double* a, const double* b, double* out) {
     const double end = i[1];
     while (j < bEnd && j[1] < begin) j += 2;
 
-    // A range of `b` that reaches beyond this one may cut the next one, too.
+    // `j` does not advance here, because a range of `b` may also overlap the next range of `a`.
     for (const double* cut = j; cut < bEnd && cut[0] <= end; cut += 2) {
       if (cut[0] > begin) {
         *out++ = begin;
@@ -107,7 +107,7 @@ inline double* subtractRanges(const double* a, const double* b, double* out) {
   return out;
 }
 
-/** Writes the sum. REQUIRES: the lots are of the same resource. */
+/** Writes the sum of two lots. REQUIRES: both lots are of the same resource. */
 inline double* addLots(const double* a, const double* b, double* out) {
   out[0] = a[0];
   if (a[1] < 0) return finishRanges(out, uniteRanges(a, b, out + LOT_HEAD));
@@ -116,7 +116,7 @@ inline double* addLots(const double* a, const double* b, double* out) {
   return out + LOT_HEAD;
 }
 
-/** Writes what `a` has beyond `b`; nothing if that is empty. REQUIRES: the lots are of the same resource. */
+/** Writes `a` minus `b`, or nothing if the result is empty. REQUIRES: both lots are of the same resource. */
 inline double* subtractLots(const double* a, const double* b, double* out) {
   out[0] = a[0];
   if (a[1] < 0) return finishRanges(out, subtractRanges(a, b, out + LOT_HEAD));

@@ -1,7 +1,9 @@
 /**
- * A random permutation of the numbers below a power of two, which is computed for single numbers in both directions.
- * Twin of src/allocator/engine/permutation.ts. Each round adds a key, multiplies by an odd number, and folds the upper
- * half of the bits into the lower half. Each of these steps can be undone.
+ * A random permutation of the numbers below a power of two. It is computed for one number at a time, in either
+ * direction, so it needs no table. Twin of src/allocator/engine/permutation.ts.
+ *
+ * Each round adds a key, multiplies by an odd number, and folds the upper half of the bits into the lower half. Each of
+ * these steps can be undone.
  */
 #pragma once
 
@@ -22,7 +24,7 @@ class Permutation {
   /** The number of positions. */
   uint32_t length() const { return mask_ + 1; }
 
-  /** Chooses the permutation of a salt, with at least `count` positions. */
+  /** Selects a permutation with at least `count` positions. The salt determines which one. */
   void choose(size_t count, uint32_t salt) {
     bits_ = static_cast<int>(std::bit_width(std::max<size_t>(count, 2) - 1));
     mask_ = (1U << bits_) - 1;

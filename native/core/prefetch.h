@@ -1,4 +1,4 @@
-/** Asks the processor for memory that is needed soon, where the compiler can express that. */
+/** Asks the processor to load memory that will be needed soon. It does nothing if the compiler has no such hint. */
 #pragma once
 
 namespace mete {
@@ -6,7 +6,7 @@ namespace mete {
 inline void prefetch([[maybe_unused]] const void* address) {
 #if defined(__GNUC__) || defined(__clang__)
   __builtin_prefetch(address);
-  // GCC removes calls of functions that do nothing else.
+  // Without this statement, GCC removes calls of functions that only prefetch.
   asm volatile("");
 #endif
 }

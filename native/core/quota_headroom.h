@@ -1,6 +1,6 @@
 /**
- * Headroom during a cycle: the free resources required to meet all unmet guarantees, and the surplus above them. Twin
- * of src/allocator/engine/quota-headroom.ts.
+ * Quota headroom during a cycle: the free resources that are required to meet all unmet guarantees, and the surplus,
+ * which is what is free beyond them. Twin of src/allocator/engine/quota-headroom.ts.
  */
 #pragma once
 
@@ -23,11 +23,11 @@ class QuotaHeadroom {
         isSpent_(roles.kinds, 0),
         isHeld_(roles.kinds, 0) {}
 
-  /** Sum of unmet guarantees. */
+  /** The sum of all unmet guarantees, by kind. */
   std::vector<double> required;
-  /** Whether anything is required; if not, headroom has no effect. */
+  /** Whether any guarantee is unmet. If none is, headroom does not restrict offers. */
   bool requiredAny = false;
-  /** Number of times that headroom has reduced an offer since all agents were last opened. */
+  /** How often headroom has reduced an offer since all agents were last opened. */
   uint64_t heldBack = 0;
 
   void begin() {
@@ -41,19 +41,19 @@ class QuotaHeadroom {
     return surplus > 0 ? surplus : 0;
   }
 
-  /** Records that headroom has cut a kind of an offer. */
+  /** Records that headroom has reduced an offer's amount of this kind. */
   void holdBack(int kind) {
     heldBack++;
     isHeld_[kind] = 1;
   }
 
-  /** All agents are open again. */
+  /** Forgets which offers headroom has reduced. Call this when all agents have been opened again. */
   void forgetHeld() {
     heldBack = 0;
     std::fill(isHeld_.begin(), isHeld_.end(), uint8_t{0});
   }
 
-  /** Records progress on a guarantee. */
+  /** Records that a grant has met this much of a guarantee. */
   void meet(int kind, double amount) { required[kind] -= amount; }
 
   void recount() {
@@ -63,7 +63,7 @@ class QuotaHeadroom {
     }
   }
 
-  /** Whether the agent has only plain resources, all of spent kinds. */
+  /** Whether the agent has only plain resources, and no role can get any more of their kinds. */
   bool isAllSpent(int agent) const {
     if (agents_.hasLots(agent)) return false;
     const double* amounts = agents_.plain(agent);
@@ -73,7 +73,7 @@ class QuotaHeadroom {
     return true;
   }
 
-  /** Records that no role could get any of the agent's plain resources. */
+  /** Marks the kinds of the agent's plain resources as spent, because no role could get any of them. */
   void noteSpent(int agent) {
     const double* amounts = agents_.plain(agent);
     for (int k = 0; k < roles_.kinds; k++) {
@@ -86,7 +86,7 @@ class QuotaHeadroom {
     for (int k = 0; k < roles_.kinds; k++) surplusAtEnd_[k] = surplus(k);
   }
 
-  /** Whether resources that were withheld might be offered now; call after `begin`. */
+  /** Whether resources that headroom has held back might be offered now. Call this after `begin`. */
   bool hasRelaxed() const {
     if (heldBack == 0) return false;
     if (requiredAtEnd_ && !requiredAny) return true;
@@ -102,11 +102,11 @@ class QuotaHeadroom {
   std::vector<double> surplusAtEnd_;
   bool requiredAtEnd_ = false;
   /**
-   * Stage 2: kinds of which limits and headroom leave nothing to any role. Grants only reduce what is left, so this
-   * holds until the end of the cycle.
+   * Marks the spent kinds of stage 2: those of which limits and headroom leave nothing for any role. Grants only reduce
+   * what is left, so a kind stays spent until the end of the cycle.
    */
   std::vector<uint8_t> isSpent_;
-  /** The kinds that `heldBack` counts. */
+  /** Marks the kinds that headroom has reduced since all agents were last opened. */
   std::vector<uint8_t> isHeld_;
 };
 

@@ -23,7 +23,7 @@ void Reach::addClient(int client, int stage) {
   }
 }
 
-/** Whether the client takes a kind that is free somewhere, and of which its role has less than the guarantee. */
+/** Whether the client needs a kind that is free somewhere, and of which its role has less than its guarantee. */
 bool Reach::mayServeGuarantee(int client) const {
   const RoleTable& roles = tables_.roles;
   const size_t at = roles.index(roles.clients[client].role);
@@ -52,7 +52,7 @@ void Reach::findBounds(int role, int stage) {
   }
 }
 
-/** `request` is null for a client that states no demand. */
+/** Adds the agents on which the request may get a grant. `request` is null for a client that states no demand. */
 void Reach::addRequest(int client, const TaskRequest* request) {
   if (isEnough(withinSurplus_, client, request)) {
     const int own = request == nullptr ? -1 : request->constraint;
@@ -60,11 +60,11 @@ void Reach::addRequest(int client, const TaskRequest* request) {
     return;
   }
 
-  // Quota does not cut reserved, revocable or shared resources.
+  // Quota does not restrict reserved, revocable or shared resources, so agents with these stay in the reach.
   if (!hasSpecial_) agents.addAll(tables_.agents.special, {});
   hasSpecial_ = true;
 
-  // If only headroom is in the way, the skipped agents must be opened when the surplus grows.
+  // If only headroom prevents a grant, record that, so that the skipped agents are opened when the surplus grows.
   if (!isEnough(withinLimits_, client, request)) return;
   for (int k = 0; k < tables_.roles.kinds; k++) {
     if (withinSurplus_[k] < withinLimits_[k]) tables_.headroom.holdBack(k);

@@ -1,9 +1,10 @@
 /**
- * The agents on which some clients may still get a grant in a stage, judged by quota and constraints alone. Twin of
- * src/allocator/engine/reach.ts. Without it, a client at its limit would be tried on every agent of the cluster.
+ * The reach of some clients: the agents on which they may still get a grant in a stage, judged by quota and constraints
+ * alone. Without the reach, a client at its limit would be tried on every agent of the cluster. Twin of
+ * src/allocator/engine/reach.ts.
  *
- * The reach may contain agents without a grant, but never lacks one with a grant. Grants only reduce what quota leaves,
- * so it is valid until the end of the stage.
+ * The reach may contain agents on which no grant is possible, but never omits an agent on which one is. Grants only
+ * reduce what quota leaves, so the reach is valid until the end of the stage.
  */
 #pragma once
 
@@ -20,7 +21,7 @@ class Reach {
       : tables_(tables), withinLimits_(tables.roles.kinds), withinSurplus_(tables.roles.kinds) {}
 
   bool isEverywhere = true;
-  /** The agents, unless the reach is everywhere. */
+  /** The agents in the reach. Ignored if `isEverywhere` is true. */
   AgentSet agents;
 
   bool has(int agent) const { return isEverywhere || agents.has(agent); }
@@ -36,9 +37,12 @@ class Reach {
 
   EngineTables& tables_;
   bool hasSpecial_ = false;
-  /** For each set of excluded agents, whether its admitted agents were added. */
+  /** For each constraint, whether the agents that it allows have already been added. */
   std::vector<bool> constraints_;
-  /** The most of each kind that a uniform agent could offer to the current client, without and with headroom. */
+  /**
+   * For each kind, the most that a uniform agent could offer to the current client: within the role's limits, and
+   * within both the limits and the surplus headroom.
+   */
   std::vector<double> withinLimits_;
   std::vector<double> withinSurplus_;
 };

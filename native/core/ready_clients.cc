@@ -65,8 +65,9 @@ int ReadyClients::levelBelow(int parent) const {
 }
 
 /**
- * Finds the next ready child after the position `skipped`. It reads as many positions as there are ready children, and
- * then compares the keys of these instead. So the smaller of the gap and their number bounds the cost.
+ * Returns the position of the next ready child after the position `skipped`. It first scans as many positions as there
+ * are ready children. If that finds none, it compares the keys of the ready children instead. So the cost is bounded
+ * both by the length of the gap and by the number of ready children.
  */
 METE_NOINLINE size_t ReadyClients::skip(int parent, std::span<const int32_t> order, size_t skipped) {
   const size_t last = skipped + count(nodes_, parent);

@@ -1,11 +1,13 @@
 /**
- * An index of the ready clients, so that a cycle reads no others. Twin of src/allocator/engine/ready-clients.ts. A
- * client is ready if it is active, its demand is not met, and its room or its overdraft allows a grant. A sorter node
- * is ready if it leads to a ready client.
+ * An index of the ready clients, so that a cycle need not read the other clients. Twin of
+ * src/allocator/engine/ready-clients.ts.
+ *
+ * A client is ready if it is active, its demand is not met, and its grant limit (its room) or its overdraft allows a
+ * grant. A sorter node is ready if it leads to a ready client.
  *
  * Invariants, which operations and grants keep by calling `updateClient` and `updateNode`:
  *   - a ready node is in its parent's order after a refresh;
- *   - a fresh client is ready and has room.
+ *   - a fresh client is ready, and has not reached its grant limit.
  */
 #pragma once
 
@@ -26,7 +28,7 @@ class ReadyClients {
   ReadyClients(const SorterForest& forest, const RoleTable& roles, const DemandTable& demands)
       : forest_(forest), roles_(roles), demands_(demands) {}
 
-  /** The clients and nodes that searches have read; a part of the counter `clientChecks`. */
+  /** The number of clients and nodes that searches have read. It is included in the counter `clientChecks`. */
   uint64_t checks = 0;
   /** Whether any client is ready. */
   bool isAny = false;
@@ -38,7 +40,7 @@ class ReadyClients {
     recount();
   }
 
-  /** REQUIRES: the client exists. */
+  /** Whether the client is ready. REQUIRES: the client exists. */
   bool has(int client) const { return levels_[client] <= maxLevel_; }
 
   /** The number of grants that a ready client may still get in this cycle. */
@@ -48,7 +50,7 @@ class ReadyClients {
     return static_cast<size_t>(allowsOverdraft() ? c.room + c.overdraft : c.room);
   }
 
-  /** Whether a walk may leave out a node. An engine that is not incremental leaves out none. */
+  /** Whether a walk over a sorter may skip the node because it is not ready. Only an incremental engine skips nodes. */
   bool maySkip(int node) const { return !isReady(nodes_.groupOf(node)) && forest_.incremental; }
 
   /** Whether all ready clients state their demand. */
@@ -69,7 +71,7 @@ class ReadyClients {
   }
 
   /**
-   * The first position from `from` on that a walk may not skip, or the end of the order.
+   * The position of the first child at or after `from` that a walk must not skip, or the end of the order.
    * REQUIRES: `order` is the result of the last `forest.children(parent)`.
    */
   size_t next(int parent, std::span<const int32_t> order, size_t from) {
@@ -77,36 +79,47 @@ class ReadyClients {
   }
 
   /**
-   * Clients that may now accept agents that are closed: they became ready, their demand changed, or their role consumes
-   * less of its quota. They remain fresh until a complete cycle over all agents.
+   * The fresh clients: those that may now accept offers on closed agents. A client becomes fresh when it becomes ready,
+   * its demand changes, or its role consumes less of its quota. It stays fresh until a cycle over all agents completes.
    */
   std::span<const int32_t> fresh() const { return freshClients_.members(FRESH); }
 
-  /** Has no effect on a client that is not ready, or has no room: it becomes fresh when that changes. */
+  /**
+   * Marks a client as fresh, unless it is not ready or has reached its grant limit. Such a client becomes fresh as soon
+   * as that changes.
+   */
   void makeFresh(int client);
   void makeFreshBelow(int topRole);
   void clearFresh() { freshClients_.clear(FRESH); }
 
-  /** Call it after a change of the client's (-1: none) node, state, demand, room or overdraft. */
+  /**
+   * Updates the index after a change of the client's node, state, demand, grant limit or overdraft. Ignores the client
+   * -1.
+   */
   void updateClient(int client);
 
-  /** Call it after a change of the node's (-1: none) state or owner, and after its removal. */
+  /**
+   * Updates the index after a change of the node's state or owner, and after the node's removal. Ignores the node -1.
+   */
   void updateNode(int changed);
 
  private:
-  /** Levels: ready in every cycle, only in those that allow overdrafts, or in none. */
+  /**
+   * The level of a client or node says when it is ready: in every cycle, only in cycles that allow overdrafts, or
+   * never.
+   */
   static constexpr int WITH_ROOM = 0;
   static constexpr int WITH_OVERDRAFT = 1;
   static constexpr int NOT_READY = 2;
 
-  /** Keys of clients. */
+  /** The keys by which clients are grouped: whether they state their demand. */
   static constexpr int UNSTATED = 0;
   static constexpr int STATED = 1;
 
   /** The only group of `freshClients_`. */
   static constexpr int FRESH = 0;
 
-  /** Each key has a group for each of the two ready levels. */
+  /** The group for a key and a level. Each key has one group for each of the two ready levels. */
   static int groupFor(int key, int level) { return level == NOT_READY ? NO_GROUP : 2 * key + level; }
 
   int levelOfClient(int client) const;
@@ -132,15 +145,15 @@ class ReadyClients {
   const SorterForest& forest_;
   const RoleTable& roles_;
   const DemandTable& demands_;
-  /** The highest level that is ready in the next or the current cycle. */
+  /** Clients and nodes up to this level are ready in the current cycle, or in the next one if none is running. */
   int maxLevel_ = WITH_ROOM;
   /** The level of each client. */
   std::vector<uint8_t> levels_;
-  /** By whether they state a demand, and by level. */
+  /** The ready clients, grouped by whether they state a demand, and by level. */
   Groups clients_;
-  /** By parent and level. */
+  /** The ready sorter nodes, grouped by parent and level. */
   Groups nodes_;
-  /** The clients with room, by top-level role. */
+  /** The ready clients that have not reached their grant limit, grouped by top-level role. */
   Groups byTopRole_;
   Groups freshClients_;
 };

@@ -1,11 +1,11 @@
-/** Adds and ends filters, and with them their refusals. */
+/** Adds and ends filters. A refusal is created with its first filter, and removed with its last. */
 #include "core/refusals.h"
 
 namespace mete {
 
 namespace {
 
-/** Free numbers are scattered, so each is fetched so many uses before its own. */
+/** The data of a free refusal number is prefetched this many numbers ahead, because free numbers are scattered. */
 constexpr size_t NUMBERS_AHEAD = 2;
 
 }  // namespace
@@ -25,7 +25,7 @@ bool RefusalTable::endFilter(int refusal, int client) {
   return true;
 }
 
-/** The entry of the agent's refusal with this value; a new one if there is none. */
+/** Returns the entry of the agent's refusal with this value, and creates the refusal if there is none. */
 int32_t* RefusalTable::entryFor(int agent, Value value) {
   const int32_t hash = values_.hash(value);
   for (int place = count(agent) - 1; place >= 0; place--) {

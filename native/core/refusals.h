@@ -1,10 +1,12 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of src/allocator/engine/refusals.ts.
  *
- * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. It blocks an offer
- * to one of these clients if its value contains the offer. It exists while it has a filter; the caller ends filters.
+ * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. The refusal blocks
+ * an offer to one of these clients if its value contains the offer. It exists as long as it has a filter. The engine
+ * never ends a filter by itself; the caller does.
  *
- * The list of an agent has all that is needed to skip a refusal, so a search rarely reads anything else.
+ * The entries in an agent's list have all that is needed to rule out most refusals, so a search rarely reads anything
+ * else.
  */
 #pragma once
 
@@ -27,14 +29,14 @@ class RefusalTable {
   RefusalTable(const RefusalTable&) = delete;
   RefusalTable& operator=(const RefusalTable&) = delete;
 
-  /** Makes room for the agents below `idLimit`. */
+  /** Makes room for all agent ids below `idLimit`. */
   void reserve(size_t idLimit) { lists_.reserve(idLimit); }
 
   bool exists(int refusal) const { return isNumber(refusal) && agents_[refusal] != NONE; }
   int agentOf(int refusal) const { return agents_[refusal]; }
   int placeOf(int refusal) const { return lists_.find(agentOf(refusal), refusal); }
 
-  /** The number of refusals on an agent. Their places are below it. */
+  /** The number of refusals on an agent. A refusal's place is its index among them. */
   int count(int agent) const { return lists_.count(agent); }
   int number(int agent, int place) const { return *lists_.entry(agent, place); }
   Value value(int agent, int place) const { return lists_.entry(agent, place)[VALUE]; }
@@ -44,13 +46,18 @@ class RefusalTable {
     return (entry[CLIENT_BITS] & bitOf(client)) != 0 && clients_.has(*entry, client);
   }
 
-  /** Adds a filter of the client, and returns its refusal. */
+  /**
+   * Adds a filter for a value that the client has declined on the agent. Returns the number of the filter's refusal.
+   */
   int addFilter(int client, int agent, Value value);
 
-  /** Ends one filter of the client; false if it has none in this refusal. */
+  /** Ends one filter of the client. Returns false if the client has no filter in this refusal. */
   bool endFilter(int refusal, int client);
 
-  /** The steps that fetch an agent's refusals, and the clients of its newest one. Each reads what the last fetched. */
+  /**
+   * These steps prefetch an agent's refusals, and the clients of its newest refusal. Each step reads what the previous
+   * step has loaded.
+   */
   void prefetchList(int agent) const { lists_.prefetchList(agent); }
   void prefetchEntries(int agent) const { lists_.prefetchEntries(agent); }
   void prefetchNewest(int agent) const {
@@ -63,7 +70,7 @@ class RefusalTable {
     if (count(agent) > 0) clients_.prefetchMember(number(agent, count(agent) - 1), client);
   }
 
-  /** The steps that fetch what the end of a filter needs. Any numbers are allowed. */
+  /** These steps prefetch the data that `endFilter` needs. They ignore numbers that are not refusals. */
   void prefetchNumber(int refusal) const {
     if (!isNumber(refusal)) return;
     prefetch(&agents_[refusal]);
@@ -84,11 +91,14 @@ class RefusalTable {
  private:
   static constexpr int32_t NONE = -1;
 
-  /** The cells of an entry in an agent's list. It begins with the number of the refusal. */
+  /** An entry in an agent's list has four integers. The first is the number of the refusal. */
   static constexpr int WIDTH = 4;
   static constexpr int VALUE = 1;
   static constexpr int HASH = 2;
-  /** The bit `client % 32` of each client that has ever had a filter in the refusal. */
+  /**
+   * A bit mask for a quick test: the bit `client % 32` is set for each client that has ever had a filter in the
+   * refusal.
+   */
   static constexpr int CLIENT_BITS = 3;
 
   static int32_t bitOf(int client) { return static_cast<int32_t>(1U << (client & 31)); }

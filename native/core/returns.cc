@@ -1,4 +1,4 @@
-/** The two passes of a release: subtract each return from its holding, then free it. */
+/** A release has two passes. The first subtracts each return from its holding, and the second frees the resources. */
 #include "core/returns.h"
 
 #include "core/inlining.h"
@@ -8,10 +8,15 @@ namespace mete {
 
 namespace {
 
-/** The memory of a return is fetched in three steps, so many returns apart; each reads what the last has fetched. */
+/**
+ * The data of a return is prefetched in three steps, this many returns apart. Each step reads what the previous step
+ * has loaded.
+ */
 constexpr size_t RETURNS_APART = 4;
 
-/** The memory of so many returns stays in the cache from the first pass to the second. */
+/**
+ * The data of up to this many returns stays in the cache between the two passes, so the second needs no prefetching.
+ */
 constexpr size_t CACHED_RETURNS = 1024;
 
 }  // namespace
@@ -60,7 +65,7 @@ void Returns::prefetchEntries(const Return& one) const {
   tables_.agents.prefetchValue(one.agent);
   if (one.isDeclined) tables_.refusals.prefetchEntries(one.agent);
 
-  // An offer that returns whole leaves the agent's amounts as they are.
+  // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
   if (!tables_.agents.agents[one.agent].taken || one.unused != one.offered) tables_.agents.prefetchColumns(one.agent);
 }
 
@@ -74,7 +79,10 @@ void Returns::prefetchClients(const Return& one) const {
   if (one.isDeclined) tables_.refusals.prefetchNewestMember(one.agent, one.client);
 }
 
-/** Returns are on scattered agents: without this, each would wait for memory several times. */
+/**
+ * Prefetches the data of later returns. Returns are on scattered agents, so each would otherwise cause several cache
+ * misses.
+ */
 void Returns::prefetchAhead(size_t at) const {
   const size_t end = returns_.size();
   if (at == 0) {
@@ -87,7 +95,10 @@ void Returns::prefetchAhead(size_t at) const {
   if (at + RETURNS_APART < end) prefetchValues(returns_[at + RETURNS_APART]);
 }
 
-/** Subtracts the returns up to the first that is not held; returns their number. */
+/**
+ * Subtracts the returns from their holdings, and stops at the first one that its client does not hold. The result is
+ * the number of subtracted returns.
+ */
 size_t Returns::subtractAll() {
   for (size_t at = 0; at < returns_.size(); at++) {
     prefetchAhead(at);
@@ -105,7 +116,10 @@ void Returns::releaseAll() {
   tables_.ledger.finishReleases();
 }
 
-/** Subtracts a return from its holding, and remembers the holding; false if the client does not hold it. */
+/**
+ * Subtracts a return from the client's holding, and saves the old holding for `restore`. Returns false if the client
+ * does not hold the returned resources.
+ */
 bool Returns::subtract(Return& one) {
   HoldingTable& holdings = tables_.holdings;
   ValueStore& values = tables_.values;
@@ -114,7 +128,7 @@ bool Returns::subtract(Return& one) {
 
   const Value held = holdings.value(one.agent, place);
   if (one.unused == one.offered && values.isSame(held, one.unused)) {
-    // The holding's own value returns, since other agents and filters may share it.
+    // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
     values.drop(one.unused);
     one.unused = values.keep(held);
   } else if (!values.contains(held, one.offered)) {
@@ -134,7 +148,10 @@ METE_NOINLINE void Returns::restore(const Return& one) {
   holdings.setValue(one.agent, place, one.heldBefore);
 }
 
-/** Completes a return after `subtract`. The result is the refusal of its filter; -1: none. */
+/**
+ * Frees the resources of a return that `subtract` has processed. If the client declined them, it adds a filter and
+ * returns the filter's refusal; otherwise it returns -1.
+ */
 int Returns::release(const Return& one) {
   tables_.values.drop(one.heldBefore);
   if (one.unused == EMPTY) return -1;

@@ -2,8 +2,8 @@
  * Returns: resources that clients give back, such as declined offers and ended tasks. Twin of
  * src/allocator/engine/returns.ts.
  *
- * The caller stages any number of them, which changes nothing else. `finish` then releases all of them or none. The
- * result is that of releasing one after the other.
+ * The caller first stages any number of returns, which does not change the ledger. `finish` then releases all of them
+ * or none. The result is the same as if they were released one after the other.
  */
 #pragma once
 
@@ -23,7 +23,9 @@ class Returns {
   int valueCount() const { return static_cast<int>(staged_.size()); }
   int count() const { return static_cast<int>(returns_.size()); }
 
-  /** Takes the reference of the value. Returns and uses name it by its position among the staged values. */
+  /**
+   * Stages a value, and takes over the caller's reference to it. Returns and uses refer to the value by its position.
+   */
   void stageValue(Value value) { staged_.push_back(value); }
 
   void stageReturn(int client, int agent, int position, bool isDeclined) {
@@ -31,21 +33,27 @@ class Returns {
     returns_.push_back({client, agent, offered, tables_.values.keep(offered), EMPTY, isDeclined});
   }
 
-  /** The client keeps a part of a staged return, for a task. */
+  /** Records that the client keeps a part of a staged return for a task. */
   void stageUse(int number, int position);
 
-  /** Releases the staged returns if all are valid, unless `isCheck`. Writes the output of `Op::RELEASE`. */
+  /**
+   * Releases the staged returns if all are valid. With `isCheck`, it only validates them. Writes the output of
+   * `Op::RELEASE`.
+   */
   void finish(bool isCheck);
 
  private:
   struct Return {
     int32_t client;
     int32_t agent;
-    /** The staged value that the client must hold. */
+    /** The staged value that the client returns. The client must hold all of it. */
     Value offered;
-    /** What the uses leave of it, and what is therefore released. The return has a reference. */
+    /**
+     * The part of the value that the client does not keep for tasks. Only this part is released. The return holds a
+     * reference to it.
+     */
     Value unused;
-    /** During `finish`: the client's holding before this return. */
+    /** The client's holding before this return was subtracted. It is set only during `finish`. */
     Value heldBefore;
     /** Whether the client declines the unused part. */
     bool isDeclined;
@@ -67,7 +75,7 @@ class Returns {
   std::vector<Value> staged_;
   std::vector<Return> returns_;
   int useCount_ = 0;
-  /** The first use that did not fit; -1: none. */
+  /** The number of the first use that did not fit into its return; -1 if all fit. */
   int misfit_ = -1;
 };
 

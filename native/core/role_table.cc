@@ -8,7 +8,7 @@ namespace mete {
 
 namespace {
 
-/** Extends a map from nodes to roles or clients to include `node`; -1: none. */
+/** Extends a map from nodes to roles or clients, so that it has an entry for `node`. New entries are -1. */
 void makeRoom(std::vector<int32_t>& map, int node) {
   if (static_cast<size_t>(node) >= map.size()) map.resize(std::max(16, node * 2), -1);
 }
@@ -25,7 +25,7 @@ void RoleTable::reserveRole(int role) {
   roles.resize(size);
 }
 
-/** Assigns `node` (-1: none) to a role and removes it from its previous role. */
+/** Assigns a node (-1 for none) to a role. A role that had the node before loses it. */
 void RoleTable::bindRole(int role, int node) {
   const int old = roles[role].roleNode;
   if (old >= 0) roleOfNode_[old] = -1;

@@ -8,8 +8,9 @@
  * Invariants, after every operation:
  *   - a node belongs to at most one role and to at most one client: `roleAt` is the inverse of `Role::roleNode`,
  *     `clientAt` of `Client::node`, and both name existing nodes only (`dropNode` clears both);
- *   - the role of a known client, the parent and the top-level role of a known role have entries here, known or not;
- *   - chains of parent roles end.
+ *   - the table has entries for the role of each known client, and for the parent and the top-level role of each known
+ *     role, even if these roles were removed;
+ *   - parent roles form no cycle.
  */
 #pragma once
 
@@ -23,7 +24,7 @@
 namespace mete {
 
 struct Role {
-  /** Leaf of the role in tree 0; -1: none. */
+  /** The role's leaf in the tree of roles; -1 if it has none. */
   int32_t roleNode = -1;
   int32_t frameworkRoot = -1;
   int32_t parentRole = -1;
@@ -36,14 +37,14 @@ struct Role {
 };
 
 struct Client {
-  /** Leaf of the client below its role's framework root; -1 after its removal. */
+  /** The client's leaf in the framework tree of its role; -1 after the leaf's removal. */
   int32_t node = -1;
   int32_t role = 0;
   int32_t minimum = 0;
   int32_t constraint = -1;
-  /** Remaining grants of the client; -1: unlimited. */
+  /** The grant limit: how many more grants the client may get; -1 means no limit. */
   int32_t room = -1;
-  /** Grants that the client may get without room, in cycles that allow it. */
+  /** How many grants the client may get beyond its grant limit, in cycles that allow overdrafts. */
   int32_t overdraft = 0;
   uint8_t lacks = 0;
   uint8_t can = 0;
@@ -55,7 +56,7 @@ struct MinimumEntry {
   double amount;
 };
 
-/** Alternatives of a minimum. One of them must be reached, with each of its amounts. */
+/** A minimum for offers, as a list of alternatives. An offer must reach every amount of at least one alternative. */
 using Minimum = std::vector<std::vector<MinimumEntry>>;
 
 class RoleTable {
@@ -70,7 +71,7 @@ class RoleTable {
   std::vector<double> guarantees;
   std::vector<double> limits;
   std::vector<double> consumed;
-  /** Roles with guarantees, in no particular order. */
+  /** The roles that have guarantees, in no particular order. */
   std::vector<int32_t> guaranteed;
   int limitedCount = 0;
   /** Top-level roles for which `relax` was called since `forgetRelaxed`. */
@@ -80,26 +81,26 @@ class RoleTable {
   int boundedCount = 0;
   std::vector<Minimum> minimums;
 
-  /** Capacity for roles; their ids are below it. */
+  /** All role ids are below the capacity. */
   int capacity() const { return static_cast<int>(roles.size()); }
 
   bool roleExists(int role) const { return role >= 0 && role < capacity() && roles[role].known; }
 
-  /** Capacity for clients; their ids are below it. */
+  /** All client ids are below this capacity. */
   int clientCapacity() const { return static_cast<int>(clients.size()); }
 
   bool clientExists(int client) const { return client >= 0 && client < clientCapacity() && clients[client].known; }
 
-  /** The role of a leaf of tree 0, or -1. */
+  /** The role that owns a leaf of the tree of roles, or -1. */
   int roleAt(int node) const { return static_cast<size_t>(node) < roleOfNode_.size() ? roleOfNode_[node] : -1; }
 
-  /** The client of a leaf, or -1. */
+  /** The client that owns a leaf, or -1. */
   int clientAt(int node) const { return static_cast<size_t>(node) < clientOfNode_.size() ? clientOfNode_[node] : -1; }
 
-  /** Where a role's vectors of `kinds` amounts begin. */
+  /** The index at which the role's `kinds` amounts begin in each table of amounts. */
   size_t index(int role) const { return static_cast<size_t>(role) * static_cast<size_t>(kinds); }
 
-  /** Adds amounts to the consumption of the role's top-level role. Returns whether that has a quota. */
+  /** Adds amounts to the consumption of the role's top-level role. Returns whether the top-level role has a quota. */
   bool consume(int role, const double* vector) {
     const int top = roles[role].topRole;
     addAmounts(consumed.data() + index(top), vector, kinds);
@@ -109,7 +110,7 @@ class RoleTable {
     return true;
   }
 
-  /** The clients below the role's top-level role may accept more than in the last cycle. */
+  /** Records that the clients below the role's top-level role may accept more than in the last cycle. */
   void relax(int role) {
     const int top = roles[role].topRole;
     if (!roles[top].isRelaxed) relaxed.push_back(top);
@@ -124,11 +125,11 @@ class RoleTable {
   /** Clears the owner of a removed node. */
   void dropNode(int node);
 
-  /** REQUIRES: nodes exist or are -1; `parentRole` is -1 or exists and is not below `role`. */
+  /** REQUIRES: each node exists or is -1. `parentRole` is -1, or exists and is not below `role`. */
   void setRole(int role, int roleNode, int frameworkRoot, int parentRole, uint32_t treeSalt);
   void removeRole(int role);
 
-  /** Reads `kinds` guarantees and `kinds` limits. */
+  /** Sets the role's quota. `vector` has `kinds` guarantees, then `kinds` limits. */
   void setQuota(int role, const double* vector);
 
   /** REQUIRES: `node`, `role` and `minimum` exist. */
@@ -136,7 +137,10 @@ class RoleTable {
   void setRoom(int client, int room);
   void removeClient(int client);
 
-  /** Counts a grant. REQUIRES: the client is ready. */
+  /**
+   * Counts a grant against the client's grant limit, or against its overdraft once the limit is reached.
+   * REQUIRES: the client is ready.
+   */
   void useRoom(int client) {
     Client& c = clients[client];
     if (c.room > 0) {
@@ -146,7 +150,9 @@ class RoleTable {
     }
   }
 
-  /** Whether resources reserved to `reserved` may go to `role`: to itself or to a descendant of it. */
+  /**
+   * Whether `role` may use resources that are reserved for the role `reserved`: it must be that role or a descendant.
+   */
   bool mayUse(int role, int reserved) const {
     for (int r = role; r >= 0; r = roles[r].parentRole) {
       if (r == reserved) return true;
@@ -154,10 +160,10 @@ class RoleTable {
     return false;
   }
 
-  /** Whether an offer reaches a minimum. `sums` has its total amount of each kind. */
+  /** Whether an offer reaches a minimum. `sums` has the offer's total amount of each kind. */
   bool reachesMinimum(int minimum, const double* sums) const;
 
-  /** Writes the sum of all unmet guarantees into `out`; false if there are none. */
+  /** Writes the sum of all unmet guarantees into `out`. Returns false if all guarantees are met. */
   bool requiredHeadroom(std::vector<double>& out) const;
 
   /** Whether a guarantee of the role is unmet. */

@@ -21,12 +21,15 @@ class SharedHolds {
   explicit SharedHolds(SorterForest& forest) : forest_(forest) {}
 
   /**
-   * Adds copies (negative: removes them) to a leaf (-1: none) and its ancestors. The first copy adds the amount to a
-   * node, the last one removes it.
+   * Adds copies of a shared lot to a leaf and its ancestors; a negative number removes copies. A node's allocation
+   * includes the lot's amount once, as long as the node has any copy. Ignores the leaf -1.
    */
   void change(int leaf, int agent, int descriptor, int kind, double amount, double copies);
 
-  /** Copies the holdings of `from` to `to`: when a leaf becomes a parent, its virtual leaf gets its copies. */
+  /**
+   * Gives the node `to` the same copies as `from`. When a leaf becomes a parent, its virtual leaf gets its copies this
+   * way.
+   */
   void copyNode(int from, int to);
 
   void dropNode(int node);

@@ -19,7 +19,7 @@ bool hasActiveLeaf(SorterForest& forest, int node) {
   return false;
 }
 
-/** Lists the active leaves below `parent`, whose weight is `relative`, with their weights. */
+/** Lists the active leaves below `parent` with their weights. `relative` is the parent's part of the total weight. */
 void collect(SorterForest& forest, int parent, double relative, std::vector<int32_t>& nodes,
              std::vector<double>& weights) {
   std::vector<int32_t> active;
@@ -56,7 +56,7 @@ void Shuffle::start(uint32_t salt) {
 METE_NOINLINE int Shuffle::next() {
   if (drawn_ == nodes_.size()) return -1;
   const uint32_t draw = drawn_++;
-  // One leaf needs no random number, and most roles have one framework.
+  // A single leaf needs no random number. This case is common, because most roles have one framework.
   return nodes_[nodes_.size() == 1 ? 0 : weights_.draw(uniform(salt_, draw))];
 }
 

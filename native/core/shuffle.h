@@ -17,12 +17,12 @@ namespace mete {
 /** The shuffle of one tree. */
 class Shuffle {
  public:
-  /** `weights` belong to `nodes`; `version` is that of the forest's structure. */
+  /** `weights` has the weight of each of the `nodes`. `version` is the current version of the forest's structure. */
   Shuffle(uint64_t version, std::vector<int32_t> nodes, std::vector<double> weights);
 
   uint64_t version() const { return version_; }
 
-  /** Starts again with all leaves. */
+  /** Restarts the shuffle with all leaves. */
   void start(uint32_t salt);
 
   /** The next leaf, or -1 when all are drawn. */
@@ -39,7 +39,10 @@ class Shuffle {
 /** Keeps the shuffle of each root until the forest's structure changes. */
 class Shuffles {
  public:
-  /** Starts the shuffle of a root; ends the one of the same root in progress. REQUIRES: `root` exists. */
+  /**
+   * Starts a shuffle of the root's leaves. This ends any shuffle of the same root that is in progress.
+   * REQUIRES: `root` exists.
+   */
   Shuffle& start(SorterForest& forest, int root, uint32_t salt);
 
  private:

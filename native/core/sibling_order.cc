@@ -1,4 +1,4 @@
-/** Moves of nodes within the array. */
+/** Inserts, removes and moves nodes within the array of siblings. */
 #include "core/sibling_order.h"
 
 #include <algorithm>
@@ -10,7 +10,10 @@ namespace mete {
 
 namespace {
 
-/** Shifting so few nodes is cheaper than sliding the window, which must be moved back from time to time. */
+/**
+ * Up to this many nodes are always shifted. That is cheaper than sliding the window, which has to be moved back from
+ * time to time.
+ */
 constexpr size_t SHORT_WAY = 16;
 
 }  // namespace
@@ -22,7 +25,10 @@ void SiblingOrder::shift(size_t begin, size_t end, ptrdiff_t by) {
   std::memmove(from + by, from, (end - begin) * sizeof(int32_t));
 }
 
-/** Reallocates with free slots on both sides: as many as there are nodes, so that their cost is amortized. */
+/**
+ * Reallocates the array with free slots on both sides. There are about as many free slots as nodes, so that the cost of
+ * copying is amortized.
+ */
 void SiblingOrder::makeRoom() {
   const size_t free = std::max<size_t>(8, size_ + size_ % 2);
   std::vector<int32_t> slots(size_ + free);

@@ -1,9 +1,11 @@
 /**
- * The sorted siblings, in a window of a larger array. A node moves within the order at the cost of the shorter way:
- * either the siblings between its two places shift, or all others do and the window slides by one. So a node that moves
- * from the first place to the last, as after a grant, costs two writes.
+ * The sorted children of a sorter node, stored in a window of a larger array.
  *
- * It has no twin: the TypeScript engine moves a block within a typed array, with the same result.
+ * When a node moves within the order, either the siblings between its old and new place shift, or all other siblings
+ * shift and the window slides by one, whichever is cheaper. So a move from the first place to the last, which is usual
+ * after a grant, costs only two writes.
+ *
+ * This class has no twin. The TypeScript engine moves a block within a typed array, with the same result.
  */
 #pragma once
 
@@ -29,7 +31,7 @@ class SiblingOrder {
   void erase(size_t at);
   /** Moves the node at `from` to `to`. */
   void move(size_t from, size_t to);
-  /** As `move` to the last place. */
+  /** Moves the node at `from` to the last place. */
   void moveToEnd(size_t from) {
     if (from > 0 || begin_ + size_ == slots_.size()) return move(from, size_ - 1);
     slots_[begin_ + size_] = slots_[begin_];

@@ -20,7 +20,7 @@ namespace mete {
 #ifdef METE_SIMD
 namespace simd {
 
-/** Most clusters have cpus, mem, disk and ports. */
+/** The number of kinds that has a fast path. Most clusters have four: cpus, mem, disk and ports. */
 inline constexpr int USUAL_KINDS = 4;
 
 using Doubles = double __attribute__((vector_size(16)));
@@ -33,7 +33,10 @@ Vector load(const void* from) {
   return vector;
 }
 
-/** Not with memcpy: that might change any object, so the compiler would read all pointers and sizes again. */
+/**
+ * Stores a vector without memcpy. The compiler assumes that memcpy may change any object, and would reload all pointers
+ * and sizes after it.
+ */
 inline void store(double* to, Doubles vector) {
   typedef double Unaligned __attribute__((vector_size(16), aligned(alignof(double))));
   *reinterpret_cast<Unaligned*>(to) = vector;
@@ -50,7 +53,7 @@ bool any(Mask mask) {
 }  // namespace simd
 #endif
 
-// The loops for any number of kinds, which compilers vectorize.
+// These loops handle any number of kinds. Compilers vectorize them.
 
 METE_NOINLINE inline void addAnyAmounts(double* __restrict to, const double* amounts, int count, double factor) {
   for (int k = 0; k < count; k++) to[k] += factor * amounts[k];
@@ -60,7 +63,7 @@ METE_NOINLINE inline void copyAnyAmounts(double* __restrict to, const double* am
   for (int k = 0; k < count; k++) to[k] = factor * amounts[k];
 }
 
-/** Adds `factor` (1 or -1) times `count` amounts to others. REQUIRES: they do not overlap. */
+/** Adds `factor` (1 or -1) times each of `count` amounts to `to`. REQUIRES: the arrays do not overlap. */
 inline void addAmounts(double* to, const double* amounts, int count, double factor = 1) {
 #ifdef METE_SIMD
   using namespace simd;
@@ -73,7 +76,7 @@ inline void addAmounts(double* to, const double* amounts, int count, double fact
   addAnyAmounts(to, amounts, count, factor);
 }
 
-/** Writes `factor` times `count` amounts. REQUIRES: they do not overlap. */
+/** Writes `factor` times each of `count` amounts to `to`. REQUIRES: the arrays do not overlap. */
 inline void copyAmounts(double* to, const double* amounts, int count, double factor = 1) {
 #ifdef METE_SIMD
   using namespace simd;
@@ -98,7 +101,10 @@ inline void clearAmounts(double* amounts, int count) {
   for (int k = 0; k < count; k++) amounts[k] = 0;
 }
 
-/** Adds to one of `count` amounts. A vector cannot be read quickly after a write to only one of its lanes. */
+/**
+ * Adds to one of `count` amounts. The fast path writes a whole vector, because reading a vector is slow after a write
+ * to only one of its lanes.
+ */
 inline void addToAmount(double* amounts, int count, int kind, double amount) {
 #ifdef METE_SIMD
   using namespace simd;
@@ -128,7 +134,7 @@ inline double largestRatio(const double* amounts, const double* divisors, int co
   return largest;
 }
 
-/** Whether a list has this word. */
+/** Whether the list contains the word. */
 inline bool containsWord(const uint32_t* list, size_t length, uint32_t word) {
   size_t at = 0;
 #ifdef METE_SIMD
@@ -143,10 +149,13 @@ inline bool containsWord(const uint32_t* list, size_t length, uint32_t word) {
   return false;
 }
 
-/** Writes the positions of the amounts that are at least `least`; returns their number. `found` has room for all. */
+/**
+ * Writes the positions of the amounts that are at least `least` into `found`, and returns their number.
+ * REQUIRES: `found` has `length` entries.
+ */
 inline size_t findAtLeast(const double* amounts, size_t length, double least, int32_t* found) {
   size_t count = 0;
-  // Without a branch: which amounts are enough cannot be predicted.
+  // This avoids a branch, because the processor cannot predict which amounts are enough.
   const auto test = [&](size_t at) {
     found[count] = static_cast<int32_t>(at);
     count += amounts[at] >= least ? 1 : 0;
@@ -156,7 +165,7 @@ inline size_t findAtLeast(const double* amounts, size_t length, double least, in
   using namespace simd;
   const auto reach = [&](size_t from) { return load<Doubles>(amounts + from) >= least; };
   for (; at + 8 <= length; at += 8) {
-    // In a full cluster most cache lines have no agent with enough.
+    // Skip eight amounts at once. In a full cluster, most cache lines have no agent with enough.
     if (!any(reach(at) | reach(at + 2) | reach(at + 4) | reach(at + 6))) continue;
     for (size_t lane = 0; lane < 8; lane++) test(at + lane);
   }

@@ -89,7 +89,10 @@ void Slots::measure() {
   }
 }
 
-/** The scarcest scalar that all tasks need; -1 if there is none. The numbering of kinds never breaks a tie. */
+/**
+ * The scarcest scalar kind that all tasks need; -1 if there is none. If two kinds are equally scarce and are needed in
+ * equal amounts, the result is also -1, so that it never depends on how kinds are numbered.
+ */
 int Slots::findBottleneck() const {
   int bottleneck = -1;
   double leastSupply = std::numeric_limits<double>::infinity();
@@ -120,7 +123,7 @@ bool Slots::isDeclined(int agent) const {
   return false;
 }
 
-/** How often `slot` fits on an agent, without the lots that have one of the `ignored` flags. */
+/** How many times `slot` fits on an agent. Lots that have one of the `ignored` flags do not count. */
 double Slots::fitting(int agent, const std::vector<double>& slot, int ignored) const {
   const AgentTable& agents = tables_.agents;
   double times = std::numeric_limits<double>::infinity();

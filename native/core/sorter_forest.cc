@@ -13,14 +13,14 @@ namespace mete {
 
 namespace {
 
-/** So few siblings are compared one by one, not by a binary search. */
+/** Once at most this many siblings remain, the binary search stops and compares them one by one. */
 constexpr size_t FEW_SIBLINGS = 4;
 
 /** Orders of up to SMALL nodes use insertion sort, up to MEDIUM std::sort, larger ones radix sort. */
 constexpr size_t SMALL = 16;
 constexpr size_t MEDIUM = 128;
 
-/** The divisor of a kind that does not count for shares. */
+/** The divisor of a kind that does not count for shares. Dividing by it gives 0. */
 constexpr double NO_SHARE = std::numeric_limits<double>::infinity();
 
 constexpr int RADIX_BITS = 8;
@@ -172,7 +172,7 @@ METE_NOINLINE size_t SorterForest::lowerBound(const SiblingOrder& order, size_t 
     count = isBefore ? count - half - 1 : half;
   }
 
-  // The last comparisons do not wait for each other.
+  // The remaining comparisons are independent of each other, so the processor can run them in parallel.
   size_t earlier = 0;
   for (size_t at = low; at < low + count; at++) earlier += precedes(order[at], keys_[order[at]], node, key) ? 1 : 0;
   return low + earlier;
@@ -204,7 +204,7 @@ void SorterForest::reposition(int parent, int node) {
   const size_t from = placeOf(order, node);
   rekey(node);
   if (from + 1 < length && isUsuallyBefore(order[length - 1], node)) {
-    // A node often becomes the last one: when equal frameworks are offered equal agents in turn.
+    // A node often moves to the last position, for example when equal frameworks are offered equal agents in turn.
     order.moveToEnd(from);
   } else if (from + 1 < length && before(order[from + 1], node)) {
     order.move(from, lowerBound(order, from + 1, length, node) - 1);
@@ -217,7 +217,8 @@ void SorterForest::reposition(int parent, int node) {
 void SorterForest::refreshStale(int parent) {
   Family& family = families_[parent];
   if (isOnlyChild(family)) {
-    // Most often the one role of a cluster after a grant.
+    // An only child needs no sorting; usually it is the single role of a cluster after a grant. Its key may stay out of
+    // date, because a second child causes a complete sort.
     sorts_++;
     nodes_[family.stale[0]].stale = false;
     family.stale.clear();
@@ -289,8 +290,9 @@ void SorterForest::sortOrder(std::span<int32_t> order) {
 }
 
 /**
- * Sorts by level, from the least significant digit on. A level is the leading bits of the distance from the lowest
- * share above 0; the bits of a share sort like the share, since no share is negative.
+ * Sorts the nodes by level, starting with the least significant digit. A node's level is the leading bits of the
+ * difference between the bits of its share and those of the lowest share above 0. The bits of shares sort like the
+ * shares themselves, because no share is negative.
  */
 void SorterForest::radixSort(std::span<int32_t> order) {
   const auto bitsOf = [this](int32_t node) { return std::bit_cast<uint64_t>(keys_[node].share); };
@@ -300,7 +302,7 @@ void SorterForest::radixSort(std::span<int32_t> order) {
     if (bitsOf(node) > 0) lowest = std::min(lowest, bitsOf(node));
     highest = std::max(highest, bitsOf(node));
   }
-  // One bit is spare, so that the share 0 has a level of its own.
+  // Keep one bit spare, so that the share 0 has a level of its own.
   const int dropped = std::max(0, static_cast<int>(std::bit_width(highest - lowest)) + 1 - PASSES * RADIX_BITS);
 
   std::array<std::array<uint32_t, BUCKETS>, PASSES> places{};
@@ -324,9 +326,9 @@ void SorterForest::radixSort(std::span<int32_t> order) {
   for (size_t i = 0; i < order.size(); i++) order[i] = entries_[i].node;
 }
 
-/** Sorts within each run of equal levels. REQUIRES: `radixSort`. */
+/** Sorts each run of nodes with equal levels by their full keys. REQUIRES: `radixSort` was called. */
 void SorterForest::sortEqualLevels(std::span<int32_t> order) {
-  // Mostly the shares of a run are equal, so the first comparisons can be predicted.
+  // The shares in a run are mostly equal, so the processor can predict the first comparisons.
   const auto inOrder = [this](int32_t a, int32_t b) { return isUsuallyBefore(a, b); };
   for (size_t begin = 0, end = 0; begin < order.size(); begin = end) {
     while (end < order.size() && entries_[end].level == entries_[begin].level) end++;

@@ -1,14 +1,15 @@
 /**
- * The sorters: a forest of nodes ordered by weighted dominant share. Tree 0 holds the roles, one more tree for each
- * role holds its frameworks. Twin of src/allocator/engine/sorter-forest.ts.
+ * The sorters: a forest of nodes ordered by weighted dominant share. Tree 0 holds the roles, and each role has another
+ * tree for its frameworks. Twin of src/allocator/engine/sorter-forest.ts.
  *
  * Siblings have a total order: by share, grants, label and node number. Each internal node keeps its active children in
  * an array ordered by the keys stored at the last refresh. A change only marks the child stale; the next refresh moves
- * the stale children, so a change costs O(log n) comparisons and one block move. A walk in progress keeps its order.
+ * the stale children, so a change costs O(log n) comparisons and one block move. A walk over the children that is in
+ * progress still sees the old order.
  *
  * Invariants, after every operation:
- *   - an order is strictly sorted by the stored keys, never NaN, and lists exactly the nodes marked `ordered`; the key
- *     of a single node may be out of date, since a second one causes a complete sort;
+ *   - an order lists exactly the nodes marked `ordered`, strictly sorted by their stored keys, which are never NaN; the
+ *     key of an only child may be out of date, because a second child causes a complete sort;
  *   - the stale children of a parent are exactly its children marked `stale`;
  *   - only internal nodes have children; a parent exists as long as its children, so every chain of parents ends.
  */
@@ -32,7 +33,7 @@ namespace mete {
 
 class SorterForest {
  public:
-  /** Maximum depth of a tree, since walks are recursive. */
+  /** The maximum depth of a tree. It is limited because walks over a tree are recursive. */
   static constexpr int MAX_DEPTH = 1024;
 
   SorterForest(int kinds, bool incremental, bool hierarchical);
@@ -43,32 +44,32 @@ class SorterForest {
   const int kinds;
   const bool incremental;
 
-  /** Capacity of the forest; ids are below it. */
+  /** All node ids are below the capacity. */
   int capacity() const { return static_cast<int>(nodes_.size()); }
 
   bool exists(int node) const { return node >= 0 && node < capacity() && nodes_[node].state != NodeState::FREE; }
 
   bool isRoot(int node) const { return exists(node) && nodes_[node].parent < 0; }
 
-  // The accessors below REQUIRE exists(node); `parent` and `state` also take a node that was just removed.
+  // The accessors below require that the node exists. `parent` and `state` also accept a node that was just removed.
 
   int parent(int node) const { return nodes_[node].parent; }
-  /** 0 for a root. */
+  /** The depth of a node; 0 for a root. */
   int depth(int node) const { return nodes_[node].depth; }
   uint8_t state(int node) const { return nodes_[node].state; }
   double weight(int node) const { return nodes_[node].weight; }
   double label(int node) const { return nodes_[node].label; }
   double grants(int node) const { return nodes_[node].grants; }
-  /** `kinds` amounts. */
+  /** The node's `kinds` allocated amounts. */
   const double* allocation(int node) const { return allocation_.data() + index(node); }
-  /** Number of children of any state. */
+  /** The number of a node's children, whether active or not. */
   int childrenOf(int node) const { return families_[node].size; }
 
   double total(int kind) const { return totals_[kind]; }
   bool isUnfair(int kind) const { return unfairKinds_[kind] != 0; }
 
   uint64_t sorts() const { return sorts_; }
-  /** Incremented when nodes, states, weights or labels change, which invalidates cached leaves of shuffles. */
+  /** Incremented when nodes, states, weights or labels change. Shuffles then collect their leaves again. */
   uint64_t structureVersion() const { return structureVersion_; }
 
   void setTotals(const double* totals);
@@ -85,7 +86,7 @@ class SorterForest {
   /** Sets the past use, which is added to the dominant share. REQUIRES: `usage` >= 0. */
   void setUsage(int node, double usage);
 
-  /** Adds amounts and grants to a node (-1: none) and its ancestors. */
+  /** Adds amounts and grants to a node and its ancestors. Ignores the node -1. */
   void allocate(int leaf, const double* vector, double grants) {
     for (int node = leaf; node >= 0; node = nodes_[node].parent) adjust(node, vector, grants);
   }
@@ -98,19 +99,22 @@ class SorterForest {
   }
   /** Copies the amounts and grants of one node to another. */
   void copy(int from, int to);
-  /** Adds to one amount of one node. */
+  /** Adds an amount of one kind to a node, but not to its ancestors. */
   void addAmount(int node, int kind, double amount);
 
-  /** Under H-DRF all shares change when a kind is exhausted. Not called during a walk, whose order must not change. */
+  /**
+   * Under H-DRF, invalidates all shares if the set of exhausted kinds has changed. It must not be called during a walk,
+   * whose order must not change.
+   */
   void checkSaturation() {
     if (hierarchy_ != nullptr && hierarchy_->updateSaturated()) totalsVersion_++;
   }
 
-  /** The current weighted dominant share; the stored key is updated by a refresh only. */
+  /** Computes the node's weighted dominant share. The stored key may differ, because only a refresh updates it. */
   double currentShare(int node) const;
 
   /**
-   * The refreshed active children of a parent, in order; valid until its next refresh.
+   * Refreshes the parent's order, and returns its active children. They are valid until the next refresh.
    * REQUIRES: no walk over this parent's children is in progress.
    */
   std::span<const int32_t> children(int parent) {
@@ -118,10 +122,10 @@ class SorterForest {
     return std::as_const(families_[parent].order).nodes();
   }
 
-  /** Whether `a` comes before `b`, by stored keys. */
+  /** Whether `a` comes before `b`, according to their stored keys. */
   bool before(int a, int b) const { return precedes(a, keys_[a], b, keys_[b]); }
 
-  /** The position of an ordered child. */
+  /** The position of a child in its parent's order. */
   size_t placeOf(int parent, int node) const { return placeOf(families_[parent].order, node); }
 
   /** Appends the active leaves below `root` in order. */
@@ -157,7 +161,7 @@ class SorterForest {
     int32_t internal = 0;
   };
 
-  /** An element to sort, with its share reduced to 24 bits. */
+  /** An entry of the radix sort: a node, and its level, which is its share reduced to 24 bits. */
   struct SortEntry {
     uint32_t level;
     int32_t node;
@@ -182,7 +186,9 @@ class SorterForest {
     families_[n.parent].stale.push_back(node);
   }
 
-  /** Under H-DRF the share of a node depends on all its descendants. */
+  /**
+   * Invalidates the shares of the node's ancestors under H-DRF, where a node's share depends on all its descendants.
+   */
   void invalidateAncestors(int node);
 
   void rekey(int node) {
@@ -197,7 +203,7 @@ class SorterForest {
     return (x.share < y.share) | ((x.share == y.share) & byGrants);
   }
 
-  /** As `before`, with branches: faster if the result can be predicted. */
+  /** Like `before`, but with branches. This is faster if the processor can predict the result. */
   bool isUsuallyBefore(int a, int b) const {
     const Key& x = keys_[a];
     const Key& y = keys_[b];
@@ -206,7 +212,7 @@ class SorterForest {
 
   /** Index of the first of `order[low, high)` that does not come before `node`; `high` if all do. */
   size_t lowerBound(const SiblingOrder& order, size_t low, size_t high, int node) const;
-  /** The position of an ordered node. */
+  /** The position of a child in its parent's order. */
   size_t placeOf(const SiblingOrder& order, int node) const;
 
   void takeOut(int parent, int node);
@@ -220,7 +226,7 @@ class SorterForest {
     refreshStale(parent);
   }
   void refreshStale(int parent);
-  /** Whether the only change of a family is the key of its only ordered child. */
+  /** Whether the parent has one ordered child, and nothing but that child's key has changed. */
   bool isOnlyChild(const Family& family) const {
     if (family.order.size() != 1 || family.stale.size() != 1 || hierarchy_ != nullptr) return false;
     const int node = family.order[0];
@@ -241,7 +247,7 @@ class SorterForest {
   std::vector<double> divisors_;
   std::vector<SortEntry> entries_;
   std::vector<SortEntry> otherEntries_;
-  /** For the tree of roles, if it is ordered by H-DRF. */
+  /** Computes the shares in the tree of roles if that tree is ordered by H-DRF; otherwise null. */
   const std::unique_ptr<HierarchicalShares> hierarchy_;
   uint64_t totalsVersion_ = 1;
   uint64_t structureVersion_ = 0;

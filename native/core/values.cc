@@ -11,10 +11,10 @@ namespace mete {
 
 namespace {
 
-/** A hash covers so many numbers: the usual scalars, and the first ranges. */
+/** A hash covers at most this many numbers, which is enough for the usual scalars and the first ranges. */
 constexpr ptrdiff_t HASHED_NUMBERS = 16;
 
-/** REQUIRES: the count of the numbers is even, as in every list of lots. */
+/** Hashes a list of lots. REQUIRES: the list has an even length, as every valid list does. */
 int32_t hashOfLots(const double* begin, const double* end) {
   double sum = static_cast<double>(end - begin);
   for (const double *at = begin, *last = begin + std::min(end - begin, HASHED_NUMBERS); at < last; at += 2) {

@@ -1,12 +1,13 @@
 /**
  * Values: resources in flat memory, with their arithmetic. Twin of src/allocator/engine/values.ts.
  *
- * A value is a block with packed lots (packed_lots.h), and is known by a number. It never changes, so equal agents,
- * their offers and their filters can share one. Values are reference-counted: the caller owns a returned value, and
- * must `drop` it or transfer it. Arguments are only borrowed.
+ * A value is a block of packed lots (packed_lots.h), and is identified by a number. A value never changes, so equal
+ * agents, their offers and their filters can share one. Values are reference-counted: the caller owns a returned value,
+ * and must `drop` it or transfer it. Arguments are only borrowed.
  *
- * A small table remembers recent values by their hashes. A new value is usually one of them if there are few different
- * ones, as with equal tasks. So these stay in the cache, and are unpacked once for all their offers.
+ * A small table remembers recent values by their hashes. If there are few distinct values, as with equal tasks, a new
+ * value usually equals a recent one, which is then reused. Such values stay in the processor's cache, and are unpacked
+ * only once for all their offers.
  */
 #pragma once
 
@@ -25,7 +26,7 @@ namespace mete {
 
 using Value = int32_t;
 
-/** The only value without lots. It needs no references. */
+/** The only value without lots. References to it need not be counted. */
 inline constexpr Value EMPTY = 0;
 
 class ValueStore {
@@ -40,45 +41,45 @@ class ValueStore {
   /** The number of values that exist, besides `EMPTY`. */
   size_t count() const { return count_; }
 
-  /** The cells of all blocks, free or not. */
+  /** The number of cells in all blocks, including the free blocks. */
   size_t cellCount() const { return arena_.size(); }
 
-  /** The first lot of a value. Lots may move whenever a value is made. */
+  /** Points to the first lot of a value. The pointer is valid until the next value is made. */
   const double* begin(Value value) const { return block(value) + HEAD; }
   const double* end(Value value) const { return begin(value) + length(value); }
   size_t length(Value value) const { return static_cast<size_t>(static_cast<int32_t>(block(value)[LENGTH])); }
 
-  /** Equal for values with the same numbers. */
+  /** The value's hash. Values with the same lots have the same hash. */
   int32_t hash(Value value) const { return static_cast<int32_t>(block(value)[HASH]); }
 
-  /** What `setMark` has stored; -1 in a new value. */
+  /** The number that `setMark` has stored for the value; -1 for a new value. */
   double mark(Value value) const { return block(value)[MARK]; }
   void setMark(Value value, double mark) { block(value)[MARK] = mark; }
 
   void prefetchHead(Value value) const { prefetch(block(value)); }
 
-  /** Fetches the lines that hold the usual scalars and the first ranges. */
+  /** Prefetches the cache lines that hold the value's usual scalars and first ranges. */
   void prefetchValue(Value value) const {
     prefetch(block(value));
     if (static_cast<size_t>(value) + LINE_CELLS < arena_.size()) prefetch(block(value) + LINE_CELLS);
   }
 
-  /** An array with room for `length` numbers, to write the lots for `make`. */
+  /** Returns a scratch array for `length` numbers, into which the caller writes the lots for `make`. */
   double* draftFor(size_t length) {
     if (length > draft_.size()) draft_.resize(2 * length);
     return draft_.data();
   }
 
-  /** A value with these lots. REQUIRES: they are not those of a value. */
+  /** Makes a value from these lots. REQUIRES: they are not part of a stored value, because the store may move. */
   Value make(const double* begin, const double* end);
 
-  /** Adds a reference. */
+  /** Adds a reference to the value. */
   Value keep(Value value) {
     block(value)[REFERENCES]++;
     return value;
   }
 
-  /** Removes a reference; the last one frees the value. */
+  /** Removes a reference, and frees the value if that was the last one. */
   void drop(Value value) {
     if (value == EMPTY || --block(value)[REFERENCES] > 0) return;
 
@@ -87,18 +88,21 @@ class ValueStore {
     count_--;
   }
 
-  /** Whether two values can replace each other: they have the same numbers. */
+  /** Whether two values have exactly the same lots, so that one can replace the other. */
   bool isSame(Value a, Value b) const { return a == b || hasLots(a, begin(b), end(b)); }
 
   bool contains(Value whole, Value part) const { return whole == part || containsLots(whole, part); }
 
-  /** Of two variants of a resource it keeps the one that `Resources.plus` keeps: that of the longer list, or of `a`. */
+  /**
+   * The sum of two values. If they have different descriptors for the same resource, the sum uses the same one as
+   * `Resources.plus`: that of the value with more lots, or that of `a` if both have equally many.
+   */
   Value plus(Value a, Value b) {
     if (a == EMPTY) return keep(b);
     return b == EMPTY ? keep(a) : addValues(a, b);
   }
 
-  /** What `a` has beyond `b`. Amounts stop at zero. */
+  /** Returns `a` minus `b`. An amount never drops below zero. */
   Value minus(Value a, Value b) {
     if (a == b || a == EMPTY) return EMPTY;
     return b == EMPTY ? keep(a) : subtractValues(a, b);
@@ -108,25 +112,25 @@ class ValueStore {
   Value nonShared(Value value);
 
   /**
-   * Writes `sign` times the scalars of a value by kind, without shared lots; and the part of them under quota. Returns
-   * the flags that any lot has.
+   * Writes two vectors by kind, multiplied by `sign`: the value's scalars without shared lots, and the part of them
+   * that counts for quota. Returns the union of the flags of the value's lots.
    */
   int sum(Value value, double sign, std::vector<double>& all, std::vector<double>& governed) const;
 
  private:
-  /** The cells of a block before its lots. */
+  /** Each block starts with this many cells. The value's lots follow them. */
   static constexpr size_t HEAD = 4;
   static constexpr size_t REFERENCES = 0;
-  /** For the list of grants. */
+  /** The cell for the mark, with which `GrantList` recognizes a value that it has already written. */
   static constexpr size_t MARK = 1;
   static constexpr size_t HASH = 2;
-  /** Of the lots; 0 in a free block. */
+  /** The cell for the length of the lots. It is 0 in a free block. */
   static constexpr size_t LENGTH = 3;
 
   static constexpr size_t RECENT_VALUES = 4096;
   static constexpr size_t LINE_CELLS = CACHE_LINE / sizeof(double);
 
-  /** The table has no references, so the value may be gone. */
+  /** A value that had this hash. The table of recent values holds no references, so the value may have been freed. */
   struct Recent {
     int32_t hash = 0;
     Value value = EMPTY;
@@ -148,7 +152,7 @@ class ValueStore {
   BlockArena<double> arena_;
   size_t count_ = 0;
   std::array<Recent, RECENT_VALUES> recent_;
-  /** Results are written here first, since their length is not known before. */
+  /** A scratch buffer. Results are written here first, because their length is not known in advance. */
   std::vector<double> draft_;
 };
 

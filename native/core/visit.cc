@@ -1,4 +1,4 @@
-/** The fast and the general path of a visit, and grants. */
+/** The fast path and the general path of a visit, and the recording of its grants. */
 #include "core/visit.h"
 
 #include <algorithm>
@@ -11,7 +11,10 @@ namespace mete {
 
 namespace {
 
-/** Asking the fresh clients pays if they are at most this share of all. */
+/**
+ * On a closed agent, the fresh clients are tested before the walk only if they are at most this fraction of all
+ * clients.
+ */
 constexpr double FEW_FRESH = 1.0 / 4;
 
 }  // namespace
@@ -35,7 +38,7 @@ bool Visit::beginStage(double run, int stage, uint32_t salt) {
   return stage == 2 || findUnmetNodes();
 }
 
-/** Returns whether an active role with an unmet guarantee waits. */
+/** Marks the nodes of the waiting roles that have an unmet guarantee. Returns whether there is such a role. */
 bool Visit::findUnmetNodes() {
   const SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
@@ -53,7 +56,7 @@ bool Visit::findUnmetNodes() {
   return any;
 }
 
-/** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
+/** Whether the agent's remaining resources are wanted, and reach the minimum of at least one client. */
 bool Visit::isWorthOffering() {
   if (!isWanted(agent_)) return false;
   if (!options_.incremental) return true;
@@ -97,7 +100,7 @@ void Visit::walk() {
   }
 }
 
-/** The dry run of a division: first the allowances, then single tasks. */
+/** Divides the agent in a dry run, which books first the allowances, then single tasks. */
 METE_NOINLINE void Visit::divide() {
   division.begin();
   cutMode_ = CutMode::STEP;
@@ -108,7 +111,7 @@ METE_NOINLINE void Visit::divide() {
   if (division.steps > 0) division.rollBack();
 }
 
-/** Each walk books a step for the first client that can use one, and ends there. */
+/** Repeats the walk until no more steps fit. Each walk books one step, for the first client that can take one. */
 void Visit::bookSteps(bool usesAllowances) {
   const uint32_t salt = salt_;
   division.admitAll();
@@ -122,11 +125,15 @@ void Visit::bookSteps(bool usesAllowances) {
   salt_ = salt;
 }
 
-/** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
+/**
+ * Books the client's next step of a division, and ends the walk. Returns false if no step fits.
+ * REQUIRES: `beginRole` was called.
+ */
 METE_NOINLINE bool Visit::takesStep(int role, int client) {
   if (client < 0 || division.isDropped(client) || !tables_.demands.isDivisible(client)) return false;
 
-  // The minimum and the filters concern the whole offer, which is at least as large as its first step.
+  // Only the client's first step is tested against its minimum and its filters. These apply to the whole offer, which
+  // is at least as large as the first step.
   const bool fits = division.hasPortion(client) ? shape(role, client, stage_) && fitsDemand(client)
                                                 : isEligible(client) && shapeFor(role, client, stage_);
   if (!fits) {
@@ -160,7 +167,7 @@ void Visit::grantPortions(int agent, int client) {
   cutMode_ = CutMode::ALL;
 }
 
-/** Whether a walk over all roles is known to grant nothing. */
+/** Whether a quick test shows that a walk over all roles would grant nothing. */
 bool Visit::isInVain(bool isClosed) {
   if (hasGranted_ || !options_.incremental) return false;
 
@@ -206,7 +213,7 @@ void Visit::walkRoles(int parent) {
   }
 }
 
-/** Ends the inlining of the recursion. */
+/** This function is never inlined, so that the compiler does not inline the recursion of `walkRoles` into itself. */
 METE_NOINLINE void Visit::walkSubroles(int parent) {
   walkRoles(parent);
 }
@@ -228,8 +235,8 @@ void Visit::visitRole(int role) {
 }
 
 /**
- * The fast path: every client could be offered the same. The first eligible one gets everything, or the part that it
- * has stated.
+ * The fast path, for an agent that would make the same offer to every client. The first eligible client gets all
+ * resources, or the part that its stated demand needs.
  */
 void Visit::walkClientsForWhole(int role) {
   isAnyRoleWalked_ = true;
@@ -256,7 +263,10 @@ METE_NOINLINE void Visit::shuffleClientsForWhole(int role, int root) {
   }
 }
 
-/** Offers all that is left to the client, or the part for its demand; returns whether nothing is left then. */
+/**
+ * Offers the client all that is left on the agent, or the part that its stated demand needs. Returns true if nothing is
+ * left afterwards.
+ */
 bool Visit::takesWhole(int client) {
   if (client < 0 || !isEligible(client)) return false;
   const Client& c = tables_.roles.clients[client];
@@ -335,7 +345,7 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
   }
 }
 
-/** Makes an offer to the client; false when nothing is left for the role. */
+/** Tries to make an offer to the client. Returns false if the walk over the role's clients should end. */
 bool Visit::offerTo(int role, int client) {
   if (cutMode_ == CutMode::STEP) return !takesStep(role, client);
   if (client < 0 || !isEligible(client) || !shapeFor(role, client, stage_)) return true;
@@ -352,20 +362,26 @@ bool Visit::isEligible(int client) {
   return tables_.ready.has(client);
 }
 
-/** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
+/**
+ * Shapes the offer for a client, and tests it against the client's minimum, demand and filters. Returns false if the
+ * client gets no offer. REQUIRES: `beginRole` was called.
+ */
 bool Visit::shapeFor(int role, int client, int stage) {
   const int minimum = tables_.roles.clients[client].minimum;
   if (!shape(role, client, stage) || !offering_.reachesMinimum(agent_, minimum)) return false;
   return fitsDemand(client) && !isRefused(client);
 }
 
-/** Shapes all that quota and the client's capabilities allow; false if that is nothing. REQUIRES: `beginRole`. */
+/**
+ * Shapes the largest offer that quota and the client's capabilities allow. Returns false if that offer is empty.
+ * REQUIRES: `beginRole` was called.
+ */
 bool Visit::shape(int role, int client, int stage) {
   const int can = tables_.roles.clients[client].can;
   return stage == 1 ? offering_.shapeGuarantee(agent_, role, can) : offering_.shape(agent_, role, can);
 }
 
-/** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
+/** Cuts the shaped offer to the client's demand, if it states one. Returns false if nothing of the offer is left. */
 METE_NOINLINE bool Visit::fitsDemand(int client) {
   DemandTable& demands = tables_.demands;
   taskCut.tasks.clear();
@@ -373,7 +389,8 @@ METE_NOINLINE bool Visit::fitsDemand(int client) {
   const Lots& lots = tables_.agents.lots(agent_);
   const CutMode mode = demands.isDivisible(client) ? cutMode_ : CutMode::ALL;
   if (!taskCut.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client), mode)) return false;
-  // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
+  // Keep the agent open even if no grant follows. Once some of the client's tasks are placed elsewhere, the client may
+  // take other tasks here.
   if (demands.isMixed(client)) tables_.agents.agents[agent_].grantedRun = run_;
   return offering_.trimGuarantee(agent_);
 }
@@ -398,7 +415,7 @@ bool Visit::isExcluded(int client) const {
   return isExcludedBy(tables_.excluded, tables_.roles.clients[client].constraint, agent_);
 }
 
-/** Counts a grant in the client's window and demand. */
+/** Counts a grant against the client's grant limit and demand. */
 void Visit::useUp(int client) {
   const Client& c = tables_.roles.clients[client];
   tables_.roles.useRoom(client);
@@ -414,7 +431,7 @@ void Visit::useUp(int client) {
   if (c.room == 0 || !tables_.demands.isWaiting(client)) tables_.ready.updateClient(client);
 }
 
-/** Counts a grant of `offering_.allocated` in both sorters, and in the client's window and demand. */
+/** Counts a grant of `offering_.allocated` in both sorters, and against the client's grant limit and demand. */
 void Visit::count(int client) {
   const Client& c = tables_.roles.clients[client];
   counters_.grants++;

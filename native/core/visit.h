@@ -1,9 +1,9 @@
 /**
- * The visit of one agent in one stage: iterates over roles, then over the clients of each role, and grants. Twin of
- * src/allocator/engine/visit.ts.
+ * The visit of one agent in one stage. It walks over the roles, then over the clients of each role, and makes grants.
+ * Twin of src/allocator/engine/visit.ts.
  *
- * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order. If clients with stated demand compete for the agent, a dry run first divides it among them.
+ * Each walk keeps the order that it started with: a grant only marks sorter nodes as stale, and the next walk refreshes
+ * the order. If clients with stated demand compete for the agent, a dry run first divides the agent among them.
  */
 #pragma once
 
@@ -31,18 +31,23 @@
 namespace mete {
 
 struct EngineOptions {
-  /** Resource kinds per vector. */
+  /** The number of resource kinds in a vector. */
   int kinds = 0;
   uint32_t seed = 0;
   bool randomRoles = false;
   bool randomFrameworks = false;
   /** The tree of roles is ordered by H-DRF, not by naive DRF. */
   bool hierarchicalRoles = false;
-  /** False: re-sort everything at each visit and visit every agent at each cycle. For comparison only. */
+  /**
+   * If false, every visit sorts everything again, and every cycle visits every agent. This exists only to compare
+   * results and costs with the incremental engine.
+   */
   bool incremental = true;
 };
 
-/** Counters of an engine since its creation; the work counters show the cost of an algorithm. */
+/**
+ * What an engine has done since its creation. The counts of visits, checks and sorts measure the cost of an algorithm.
+ */
 struct EngineCounters {
   uint64_t cycles = 0;
   uint64_t visits = 0;
@@ -85,7 +90,7 @@ class Visit {
  public:
   Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters);
 
-  /** Whether all ready clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  /** Whether all ready clients state their demand. If so, each of their tasks needs at least `leastNeeded`. */
   bool isAllStated = false;
   std::vector<double> leastNeeded;
   Contention contention;
@@ -96,24 +101,36 @@ class Visit {
     if (!offering_.grantedShared.empty()) offering_.grantedShared.clear();
   }
 
-  /** False if the stage has no role to serve. */
+  /** Starts a stage. Returns false if the stage has no role to serve. */
   bool beginStage(double run, int stage, uint32_t salt);
 
-  /** Visits one agent that exists; grants go to the grant list. `isClosed`: only fresh clients can get something. */
+  /**
+   * Visits one agent, and adds its grants to the grant list. If `isClosed` is true, only fresh clients can get a grant.
+   * REQUIRES: the agent exists.
+   */
   void visit(int agent, bool isClosed);
 
-  /** Whether the client would get a grant on the visited agent if it were the first in this stage. */
+  /** Whether the client would get a grant on the visited agent if it came first in this stage's order. */
   bool wouldTake(int client, int stage);
 
-  /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
+  /**
+   * Whether the agent has resources that some client may want. A full agent often has some memory left, into which no
+   * task fits; this test then avoids trying every client.
+   */
   bool isWanted(int agent) const {
     return tables_.agents.hasAnything(agent) && (!isAllStated || tables_.agents.hasAtLeast(agent, leastNeeded));
   }
 
-  /** Books a step of a matching, if one fits. `isFirst`: the client has no earlier one on the agent. */
+  /**
+   * Books a step of a matching, and returns whether one fits. `isFirst` is true for the client's first step on the
+   * agent.
+   */
   bool booksStep(int agent, int client, const TaskRequest* request, bool isFirst);
 
-  /** Grants the portions of the client's requests on the agent; if its demand is not divisible, all that it takes. */
+  /**
+   * Grants the portions of the client's requests on the agent. A client whose demand is not divisible gets all that it
+   * can take.
+   */
   void grantPortions(int agent, int client);
 
  private:
@@ -159,17 +176,21 @@ class Visit {
   int agent_ = 0;
   bool anythingLeft_ = false;
   /**
-   * Stage 1: 1 for the leaves of roles whose guarantees may be unmet, and for the nodes above them. Others are skipped:
-   * guarantees that are met remain so during a cycle.
+   * For stage 1: marks the leaves of roles whose guarantees may be unmet, and their ancestors. The stage skips all
+   * other nodes, because a guarantee that is met stays met during a cycle.
    */
   std::vector<uint8_t> unmetNodes_;
-  /** Whether the clients of a role were considered in this visit. */
+  /** Whether this visit has walked over the clients of any role. */
   bool isAnyRoleWalked_ = false;
-  /** Whether the last walk of this stage has granted something. The next one is then likely to, and is not checked. */
+  /**
+   * Whether the last walk of this stage has made a grant. If so, the next walk is likely to make one too, and the test
+   * of `isInVain` is skipped.
+   */
   bool hasGranted_ = false;
   /**
-   * Incremented whenever the remaining resources of the visited agent change. Cached verdicts are valid if they equal
-   * it; negative ones mean no. Used by the fast path.
+   * A version number that is incremented whenever the remaining resources of the visited agent change. The fast path
+   * caches the result of a test as this number for true, and as its negative for false. Any other number is out of
+   * date.
    */
   int64_t remainder_ = 0;
   std::vector<int64_t> coverVerdicts_;

@@ -11,17 +11,24 @@ namespace mete {
 
 namespace {
 
-/** A walk pays while about one in so many positions has a candidate. */
+/** A walk is faster than a list as long as about one position in this many has a candidate. */
 constexpr size_t SPARSE = 32;
 /**
- * The longer a list would take, the more positions a walk may waste: one for so many agents that the list would
- * consider, until the walk has found a candidate, and after that.
+ * The longer a list would take to make, the more positions a walk may try without finding a candidate. The walk gets
+ * one extra position for this many agents that the list would consider. The first number applies until the walk finds a
+ * candidate, the second after that.
  */
 constexpr size_t LISTED_PER_FIRST_TRY = 256;
 constexpr size_t LISTED_PER_TRY = 48;
-/** If a search of many agents has listed fewer than this, the cluster is nearly full, and later walks give up early. */
+/**
+ * If a search of many agents has found fewer candidates than this, the cluster is nearly full, so later walks give up
+ * early.
+ */
 constexpr size_t SHORT_LIST = 512;
-/** A walk cannot prefetch. After this position and one in SPARSE of all, a list is faster. The twin walks on. */
+/**
+ * A walk cannot prefetch agents. So a list is faster once a walk has passed both this position and 1 / SPARSE of all
+ * positions. The TypeScript engine keeps walking, with the same result.
+ */
 constexpr uint32_t LONG_WALK = 8192;
 
 }  // namespace
@@ -57,7 +64,7 @@ int VisitOrder::next() {
   return -1;
 }
 
-/** The next candidate of the group, or -1. */
+/** Walks to the next candidate of the current group. Returns -1 if there is none. */
 METE_NOINLINE int VisitOrder::walk() {
   const AgentRanks& ranks = agents_.ranks[group_];
   const Permutation& permutation = permutations_[group_];
@@ -78,7 +85,7 @@ METE_NOINLINE int VisitOrder::walk() {
   return lists_[group_].next();
 }
 
-/** Lists the candidates that the walk has not passed. */
+/** Lists and sorts the candidates that the walk has not passed yet. */
 METE_NOINLINE METE_FLATTEN void VisitOrder::listRest() {
   const std::span<const int32_t> listed = candidates_.list();
   const size_t few = agents_.all.size() / SPARSE;

@@ -1,10 +1,11 @@
 /**
  * The order in which a stage visits its candidates (docs/internals/allocator/cycle.md). Twin of
- * src/allocator/engine/visit-order.ts. Agents with GPUs are a second group, which follows the others.
+ * src/allocator/engine/visit-order.ts.
  *
- * The hashed order ascends by `mix32(ordinal ^ salt)`, so it must list the candidates. The permuted order ascends by
- * the position of the agent's rank in a permutation, so it can walk from position to position. If few of these have a
- * candidate, it lists the remaining candidates instead; the order is the same.
+ * Agents with GPUs are visited after all others. Within each of these two groups, one of two orders applies. The hashed
+ * order sorts agents by `mix32(ordinal ^ salt)`, so all candidates must be listed first. The permuted order sorts
+ * agents by the position of their rank in a permutation, so it can walk from position to position without a list. If
+ * few positions have a candidate, it lists the remaining candidates instead, which gives the same order.
  */
 #pragma once
 
@@ -45,10 +46,12 @@ class VisitOrder {
   bool isWalking_ = false;
   int group_ = 0;
   uint32_t position_ = 0;
-  /** The number of positions that the walk may still try, and what the next candidate adds to it. */
+  /**
+   * `credit` is the number of positions that the walk may still try. Finding the next candidate adds `reward` to it.
+   */
   size_t credit_ = 0;
   size_t reward_ = 0;
-  /** Whether the last search of many agents had a short list. It affects only the time. */
+  /** Whether the last search of many agents found only a few candidates. This affects only the speed, not the order. */
   bool wasFull_ = false;
 };
 

@@ -1,4 +1,4 @@
-/** The tree of sums, and the specified walk for positions that are close to two items. */
+/** Searches the tree of sums, and falls back to the linear walk for positions near the border between two items. */
 #include "core/weight_tree.h"
 
 #include <algorithm>
@@ -9,13 +9,13 @@ namespace mete {
 
 namespace {
 
-/** Up to this number of items `walk` is as fast. */
+/** For up to this many items, `walk` is as fast as `search`, so no tree is built. */
 constexpr size_t FEW_WEIGHTS = 16;
 
-/** Twice the errors of both algorithms for one item, relative to the sum. */
+/** Twice the combined rounding error of `walk` and `search`, per item and relative to the sum. */
 constexpr double MARGIN = 0x1p-50;
 
-/** Below this sum, products lose precision. */
+/** Below this sum, floating-point products lose precision, so `walk` is used. */
 constexpr double MIN_SUM = 0x1p-900;
 
 }  // namespace
@@ -60,7 +60,9 @@ void WeightTree::setWeight(int item, double weight) {
   for (node /= 2; node > 0; node /= 2) sums_[node] = sums_[2 * node] + sums_[2 * node + 1];
 }
 
-/** The item at the position, or -1 if it is too close to another one. */
+/**
+ * The item at the position, or -1 if the position is so close to another item that rounding could change the result.
+ */
 int WeightTree::search(double position) const {
   const double sum = sums_[1];
   if (!(sum > MIN_SUM)) return -1;
@@ -68,7 +70,7 @@ int WeightTree::search(double position) const {
   size_t node = 1;
   while (node < width_) {
     node *= 2;
-    // Without a branch: the way down is unpredictable.
+    // This avoids a branch, because the processor cannot predict the path down the tree.
     const double left = sums_[node];
     const bool isRight = rest >= left;
     rest -= isRight ? left : 0;

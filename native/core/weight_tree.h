@@ -14,7 +14,10 @@ class WeightTree {
  public:
   explicit WeightTree(std::vector<double> weights);
 
-  /** Draws the item at a position from 0 to 1 in the remaining weight; -1 if none is left. */
+  /**
+   * Draws the item at `position`, which is a fraction from 0 to 1 of the remaining weight. Returns -1 if no item is
+   * left.
+   */
   int draw(double position);
 
   /** Puts all drawn items back. */

@@ -1,21 +1,23 @@
 /**
- * A list for each agent, whose entries are a few integers. Twin of native/core/agent_lists. A list is one block, so a
- * search reads few cache lines. Entries keep the order in which they were appended.
+ * A list for each agent, whose entries consist of a few integers. Twin of native/core/agent_lists.
+ *
+ * Each list is stored in one block of memory, so a search reads few cache lines. Entries keep the order in which they
+ * were appended. The index of an entry in its list is called its place.
  */
 import { BlockArena, sizeClassOf } from './block-arena.js';
 import { grown } from './grown.js';
 
-/** The fields of a list: its block, and its number of entries. */
+/** Each list has three integers in `lists`: the start of its block, its number of entries, and its capacity. */
 const LIST = 3;
 const COUNT = 1;
-/** The entries that fit into the block; 0: there is none. */
+/** The number of entries that fit into the list's block; 0 if the list has no block. */
 const ROOM = 2;
 
 export class AgentLists {
   private lists = new Int32Array(0);
   private readonly arena = new BlockArena(Int32Array);
 
-  /** `width`: the cells of an entry, a power of two. */
+  /** `width` is the number of integers in an entry. It must be a power of two. */
   constructor(private readonly width: number) {}
 
   /** The array with all entries. It may move whenever a list changes its length. */
@@ -23,12 +25,12 @@ export class AgentLists {
     return this.arena.cells;
   }
 
-  /** Adds empty lists for the agents below `capacity`. */
+  /** Adds an empty list for each new agent id below `capacity`. */
   reserve(capacity: number): void {
     if (capacity * LIST > this.lists.length) this.lists = grown(Int32Array, this.lists, capacity * LIST);
   }
 
-  /** The number of an agent's entries. Their places are below it. */
+  /** The number of entries in the agent's list. */
   count(agent: number): number {
     return this.lists[agent * LIST + COUNT]!;
   }
@@ -38,7 +40,7 @@ export class AgentLists {
     return this.lists[agent * LIST]! + place * this.width;
   }
 
-  /** The place of the newest entry that begins with this key; -1 if there is none. */
+  /** The place of the agent's newest entry whose first integer is `key`; -1 if there is none. */
   find(agent: number, key: number): number {
     const { cells, width } = this;
     const block = this.entry(agent, 0);
@@ -47,7 +49,7 @@ export class AgentLists {
     return place;
   }
 
-  /** Returns the position of the new entry, which the caller fills. */
+  /** Appends an entry to the agent's list, and returns its position in `cells`. The caller fills the entry. */
   append(agent: number): number {
     const place = this.count(agent);
     this.resize(agent, place + 1);

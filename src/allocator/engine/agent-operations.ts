@@ -27,7 +27,10 @@ function removeAgent(p: Operands): void {
   p.cycle.quotaMoved = true;
 }
 
-/** Reads the number of a set of excluded agents; the next free number adds a set. */
+/**
+ * Reads the number of a constraint, and returns the agents that it excludes. The first unused number creates a
+ * constraint.
+ */
 function readExclusions(p: Operands): AgentSet {
   const { excluded } = p.tables;
   const constraint = p.integer(0, excluded.length + 1);

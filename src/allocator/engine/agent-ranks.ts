@@ -1,6 +1,8 @@
 /**
- * Numbers a group of agents from 0, in the order of their ordinals. Twin of native/core/agent_ranks. Ranks have no
- * gaps, however many agents have left, and an engine that is restored from a snapshot has the same ones.
+ * Ranks a group of agents: numbers them from 0, in the order of their ordinals. Twin of native/core/agent_ranks.
+ *
+ * Ranks have no gaps, however many agents have left. An engine that is restored from a snapshot computes the same
+ * ranks.
  */
 import { grown } from './grown.js';
 
@@ -8,10 +10,10 @@ const REMOVED = -1;
 
 export class AgentRanks {
   size = 0;
-  /** Agents by rank, and ranks by agent. Valid from `refresh` to the next change. */
+  /** The agent with each rank, and the rank of each agent. Both are valid from `refresh` until the next change. */
   agentAt = new Int32Array(0);
   rankOf = new Int32Array(0);
-  /** The used part of `agentAt`, with the places of removed agents. */
+  /** The number of used entries in `agentAt`, including those of removed agents. */
   private length = 0;
   private highestOrdinal = -1;
   private isSorted = true;
@@ -33,7 +35,7 @@ export class AgentRanks {
     if (this.length > 2 * this.size) this.renumber();
   }
 
-  /** Has work only after an agent was removed, or added out of order. */
+  /** Brings the ranks up to date. This takes time only if an agent was removed, or was added out of order. */
   refresh(ordinals: Float64Array): void {
     if (this.length > this.size) this.renumber();
     if (this.isSorted) return;

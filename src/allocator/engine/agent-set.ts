@@ -1,6 +1,8 @@
 /**
- * A set of agents by number, with one bit for each. Twin of native/core/agent_set. A summary has one bit for each word
- * that may have members, so listing a small set reads one word for 1,024 agents.
+ * A set of agent ids, stored as a bitset. Twin of native/core/agent_set.
+ *
+ * A second bitset, the summary, has one bit for each word that may contain members. Listing a small set therefore reads
+ * only one word for every 1,024 agents.
  */
 import { grown } from './grown.js';
 
@@ -37,7 +39,7 @@ export class AgentSet {
     this.size--;
   }
 
-  /** Adds the agent `32 * word + i` for each bit i. */
+  /** Adds the agent `32 * word + i` for each bit i that is set in `bits`. */
   addWord(word: number, bits: number): void {
     const added = bits & ~this.wordAt(word);
     if (added === 0) return;
@@ -82,7 +84,10 @@ export class AgentSet {
     }
   }
 
-  /** Writes the members in ascending order from `start` on; returns their end. REQUIRES: `list` has room. */
+  /**
+   * Writes the members into `list` from the index `start` on, in ascending order. Returns the index after the last one.
+   * REQUIRES: `list` is long enough.
+   */
   writeTo(list: Int32Array, start: number): number {
     let end = start;
     this.forEachWord((word, bits) => {

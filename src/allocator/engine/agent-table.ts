@@ -2,15 +2,15 @@
  * The agents of an engine: the resources that they offer, and which of them are worth a visit. Twin of
  * native/core/agent_table.
  *
- * The ledger gives each agent a value. For fast searches, the table also keeps its amounts by kind. Plain resources
- * (unreserved, non-revocable, without disk information) are one vector per agent; a visit reads the others as a list of
- * lots.
+ * The ledger stores the resources that each agent offers as a value (a list of lots). For fast searches, this table
+ * also keeps the amounts of that value by kind. Plain resources (unreserved, non-revocable, without disk information)
+ * are one vector per agent; a visit reads the other resources as a list of lots.
  *
- * An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
- * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
- * offered nor allocated.
+ * A visit that grants nothing closes the agent, and a change that may allow a grant opens it again. A cycle visits the
+ * open agents. It visits closed agents only for fresh clients, which may accept more than in the last cycle. `headroom`
+ * is the sum over all agents of unreserved non-revocable scalars that are neither offered nor allocated.
  *
- * Invariant between cycles: `openInStage1` is a subset of `open`, that of `stocked`, and that of `all`.
+ * Invariant between cycles: each of `openInStage1`, `open`, `stocked` and `all` is a subset of the next.
  */
 import { AgentRanks } from './agent-ranks.js';
 import { AgentSet } from './agent-set.js';
@@ -21,80 +21,94 @@ import { AgentBar, LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
 import { countItems, lotEnd } from './packed-lots.js';
 import { EMPTY, type ValueStore } from './values.js';
 
-/** A lot that is not plain, as a visit sees it. Equal indivisible lots are listed one by one, a shared one once. */
+/**
+ * A lot that is not plain, in the form that a visit reads. Each copy of an indivisible lot has its own entry, but a
+ * shared lot has only one.
+ */
 export interface EngineLot {
   identity: number;
   kind: number;
   flags: number;
   role: number;
-  /** In thousandths; ranges and sets have 1000 for each item. */
+  /** The amount in thousandths. Ranges and sets count 1000 for each item. */
   amount: number;
 }
 
-/** A stage visits the agents without GPUs first, then those with GPUs. */
+/** The number of groups of agents. A stage visits the agents without GPUs first, then those with GPUs. */
 export const GROUPS = 2;
 
 const NO_AGENT = -1;
 
-/** Flags that make what an agent offers depend on the role or the client. */
+/** If a lot has one of these flags, the agent's offer depends on the role or the client that gets it. */
 const NOT_UNIFORM = LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.REFINED;
 
-/** Whether a lot is an unreserved non-revocable scalar: the part that quota limits and headroom govern. */
+/** Whether a lot is an unreserved non-revocable scalar. Quota limits and headroom apply only to such lots. */
 export function isQuotaLot(lot: EngineLot): boolean {
   return (lot.flags & OUTSIDE_QUOTA) === 0;
 }
 
-/** How many `EngineLot`s stand for a packed lot with these flags and this amount. */
+/** The number of `EngineLot` entries into which a packed lot with these flags and this amount is unpacked. */
 export function piecesOf(flags: number, amount: number): number {
   return (flags & (LotFlag.INDIVISIBLE | LotFlag.SHARED | LotFlag.NON_SCALAR)) === LotFlag.INDIVISIBLE ? amount : 1;
 }
 
 export class AgentTable {
   readonly kinds: number;
-  /** One more than the highest number that an agent has had. */
+  /** One more than the highest agent id so far. */
   private idLimit = 0;
   known = new Uint8Array(0);
   ordinal = new Float64Array(0);
   offerable = new Uint8Array(0);
   bars = new Uint8Array(0);
-  /** What the agent offers, unless it is `taken`. The table has a reference. */
+  /** The resources that the agent offers, unless `taken` is set. The table holds a reference to this value. */
   private value = new Int32Array(0);
   plain = new Float64Array(0);
-  /** For each kind, the sum of the plain amount and all lots of each agent: one column is read fast. */
+  /**
+   * For each kind, the free amount on each agent: its plain amount plus all its lots. Each kind has its own array, so
+   * that a search for one kind is fast.
+   */
   readonly free: Float64Array[] = [];
-  /** The flags that any lot of the agent has. */
+  /** The union of the flags of the agent's lots. */
   private lotFlags = new Uint8Array(0);
-  /** The last run with a grant on the agent. */
+  /**
+   * The number of the last run that made a grant on the agent, or that found tasks of a mixed demand to fit there
+   * (`fitsDemand` of the visit). The agent stays open after that run.
+   */
   grantedRun = new Float64Array(0);
-  /** Whether there is an indivisible unreserved lot. */
+  /** Whether the agent has an indivisible lot that counts for quota. */
   indivisible = new Uint8Array(0);
-  /** Whether any scalar is not plain. */
+  /** Whether the agent has a scalar lot that is not plain. */
   private hasScalarLots = new Uint8Array(0);
-  /** Whether one grant took all resources. The table keeps their amounts, since most offers are declined. */
+  /**
+   * Whether one grant took all resources of the agent. The table keeps the amounts anyway, because most offers are
+   * declined and the same resources return.
+   */
   taken = new Uint8Array(0);
   readonly headroom: Float64Array;
   /** For each kind, whether an agent ever had it as ranges or a set. */
   readonly isNonScalar: Uint8Array;
   readonly all = new AgentSet();
-  /** The agents that may be offered and have something. */
+  /** The agents that may be offered and have resources to offer. */
   readonly stocked = new AgentSet();
   readonly open = new AgentSet();
-  /** Without the agents that were opened only because the surplus grew. */
+  /**
+   * The agents that are open in stage 1. Agents that were opened only because the surplus headroom grew are left out.
+   */
   readonly openInStage1 = new AgentSet();
-  /** Those on which headroom has reduced an offer for a guarantee since the surplus last grew. */
+  /** The agents on which headroom has reduced an offer in stage 1, since the surplus headroom last grew. */
   readonly heldInStage1 = new AgentSet();
-  /** Those that are not uniform. */
+  /** The agents whose offer depends on the role or the client (see `isUniform`). */
   readonly special = new AgentSet();
-  /** The candidates of the next cycle over named agents. */
+  /** The agents that the caller has named. The next cycle considers only these, unless it runs over all agents. */
   readonly named = new AgentSet();
   readonly ranks = Array.from({ length: GROUPS }, () => new AgentRanks());
   readonly families: FamilyTable;
-  /** The agents on which a dry run has booked steps, and the amounts that it has left of their lots. */
+  /** The agents on which the current dry run has booked steps, and the remaining amounts of their lots. */
   private readonly inDryRun: number[] = [];
   private readonly dryRunLots: number[] = [];
-  /** For each of these agents, 1 + the position of its first lot there; 0 for all others. */
+  /** For each agent in the dry run, 1 + the index of its first lot in `dryRunLots`. For all other agents, 0. */
   private dryRunAt = new Int32Array(0);
-  /** The lots of one agent, and those that the list has had before. */
+  /** A cache with the lots of `unpackedAgent`. `spareLots` keeps unused lot objects, to avoid allocations. */
   private readonly unpacked: EngineLot[] = [];
   private readonly spareLots: EngineLot[] = [];
   private unpackedAgent = NO_AGENT;
@@ -110,7 +124,7 @@ export class AgentTable {
     for (let k = 0; k < kinds; k++) this.free.push(new Float64Array(0));
   }
 
-  /** Capacity of the table; ids are below it. */
+  /** All agent ids are below the capacity. */
   get capacity(): number {
     return this.known.length;
   }
@@ -162,7 +176,7 @@ export class AgentTable {
     this.restock(agent);
   }
 
-  /** REQUIRES: the agent's value is empty. */
+  /** REQUIRES: the agent offers no resources. */
   removeAgent(agent: number): void {
     this.known[agent] = 0;
     this.ranks[this.groupOf(agent)]!.remove(agent);
@@ -170,24 +184,29 @@ export class AgentTable {
     this.heldInStage1.delete(agent);
   }
 
-  /** The value that the agent offers; it is borrowed. */
+  /** The resources that the agent offers. The caller gets no reference to the value. */
   available(agent: number): number {
     return this.taken[agent] === 1 ? EMPTY : this.value[agent]!;
   }
 
-  /** Replaces what the agent offers, and opens it. Takes the reference of the value. */
+  /**
+   * Replaces the resources that the agent offers, and opens the agent. Takes over the caller's reference to the value.
+   */
   setAvailable(agent: number, value: number): void {
     this.replace(agent, value);
     this.restock(agent);
   }
 
-  /** As `setAvailable` for the rest after a grant, which opens nothing. */
+  /**
+   * Replaces the agent's resources by the rest that a grant has left. Unlike `setAvailable`, it does not open the
+   * agent.
+   */
   shrink(agent: number, rest: number): void {
     this.replace(agent, rest);
     if (rest === EMPTY) this.unstock(agent);
   }
 
-  /** As `shrink` with an empty rest. */
+  /** Records that a grant took all resources of the agent. The effect is that of `shrink` with an empty rest. */
   takeAll(agent: number): void {
     this.countHeadroom(agent, -1);
     this.taken[agent] = 1;
@@ -232,7 +251,10 @@ export class AgentTable {
     if (agent === this.unpackedAgent) this.unpackedAgent = NO_AGENT;
   }
 
-  /** What a packed lot counts in its kind: thousandths, or 1000 for each item. A shared lot counts once. */
+  /**
+   * The amount that a packed lot adds to its kind: the thousandths of a scalar, or 1000 for each item of ranges or a
+   * set. A shared lot counts as one copy.
+   */
   private amountOf(lot: number): number {
     const { cells, descriptors } = this.values;
     const { flags, unit } = descriptors.list[cells[lot]!]!;
@@ -252,7 +274,10 @@ export class AgentTable {
     }
   }
 
-  /** The agent's lots that are not plain, in their order. Valid until its value changes, or another agent is read. */
+  /**
+   * The agent's lots that are not plain, in order. The list is valid until the agent's value changes, or the lots of
+   * another agent are read.
+   */
   lots(agent: number): readonly EngineLot[] {
     if (agent !== this.unpackedAgent) this.unpack(agent);
     return this.unpacked;
@@ -284,8 +309,8 @@ export class AgentTable {
   }
 
   /**
-   * For a dry run: subtracts plain amounts, and an amount for each lot, from all that the table derives from the
-   * agent's value.
+   * Subtracts a step of a dry run from the agent's amounts and from the headroom. The step consists of plain amounts
+   * and an amount for each lot. The agent's value does not change, so `endDryRun` can restore the amounts from it.
    */
   takeInDryRun(agent: number, plain: Float64Array, lotAmounts: Float64Array): void {
     let isAnyLeft = false;
@@ -317,7 +342,7 @@ export class AgentTable {
     return this.dryRunAt[agent]! > 0;
   }
 
-  /** Undoes a dry run; `headroom` is that before it. */
+  /** Undoes a dry run. `headroom` is the headroom from before the dry run. */
   endDryRun(headroom: Float64Array): void {
     while (this.inDryRun.length > 0) {
       const agent = this.inDryRun.pop()!;
@@ -329,7 +354,10 @@ export class AgentTable {
     this.headroom.set(headroom);
   }
 
-  /** Writes the scalars of an agent without shared lots, and the part of them under quota. */
+  /**
+   * Writes two vectors by kind: the agent's scalars without its shared lots, and the part of them that counts for
+   * quota.
+   */
   sum(agent: number, all: Float64Array, governed: Float64Array): void {
     if (this.hasScalarLots[agent] === 1) return void this.values.sum(this.value[agent]!, 1, all, governed);
 
@@ -345,12 +373,15 @@ export class AgentTable {
     return amount;
   }
 
-  /** Whether any lot is not plain. It does not read the value, which would miss the cache. */
+  /**
+   * Whether the agent has a lot that is not plain. Only the flags are read, because reading the value would cause a
+   * cache miss.
+   */
   hasLots(agent: number): boolean {
     return this.lotFlags[agent] !== 0;
   }
 
-  /** Whether the offer would be the same for every client of every role. */
+  /** Whether the agent's offer would be the same for every client of every role. */
   isUniform(agent: number): boolean {
     return (this.lotFlags[agent]! & NOT_UNIFORM) === 0;
   }
@@ -364,19 +395,25 @@ export class AgentTable {
     return true;
   }
 
-  /** False only if a task of the request does not fit on the agent. */
+  /** A quick test of whether a task of the request may fit on the agent. If it returns false, the task cannot fit. */
   hasRoomFor(agent: number, { entries }: EngineRequest): boolean {
     for (const { kind, amount } of entries) if (this.free[kind]![agent]! < amount) return false;
     return true;
   }
 
-  /** Lowers the families' bounds to what their agents have now. REQUIRES: no dry run. */
+  /**
+   * Recomputes each family's upper bounds on free resources from what its agents have now.
+   * REQUIRES: no dry run is in progress.
+   */
   renewFamilyBounds(): void {
     this.families.forgetFree();
     for (const agent of this.stocked.members()) this.families.noteFree(agent, this.free);
   }
 
-  /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
+  /**
+   * The scalar kind for which the cluster's headroom holds the fewest multiples of `least`; -1 if `least` needs no
+   * scalar.
+   */
   scarcestKind(least: Float64Array): number {
     const { headroom } = this;
     let scarcest = -1;
@@ -387,13 +424,16 @@ export class AgentTable {
     return scarcest;
   }
 
-  /** Writes the agents that have at least this amount of a kind from `start` on; returns their end. */
+  /**
+   * Finds the agents that have at least this amount of a kind, and writes them into `found` from the index `start` on.
+   * Returns the index after the last one.
+   */
   findWith(kind: number, amount: number, found: Int32Array, start: number): number {
     const { idLimit } = this;
     const column = this.free[kind]!;
     let end = start;
     for (let agent = 0; agent < idLimit; agent++) {
-      // Without a branch: which agents have enough cannot be predicted.
+      // This avoids a branch, because the processor cannot predict which agents have enough.
       found[end] = agent;
       end += Number(column[agent]! >= amount);
     }
@@ -406,7 +446,7 @@ export class AgentTable {
     this.openInStage1.add(agent);
   }
 
-  /** Whether a stage would skip an agent that has something. */
+  /** Whether an agent with resources to offer is closed, in stage 1 or in both stages. */
   hasSkipped(): boolean {
     return this.openInStage1.size < this.stocked.size;
   }
@@ -417,7 +457,10 @@ export class AgentTable {
     if (this.hasSkipped()) this.openInStage1.assign(this.stocked);
   }
 
-  /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
+  /**
+   * Opens agents after the surplus headroom has grown: all of them for stage 2, and for stage 1 those on which headroom
+   * had reduced an offer.
+   */
   openForSurplus(): void {
     this.open.assign(this.stocked);
     for (const agent of this.heldInStage1.members()) this.openAgent(agent);
@@ -434,7 +477,7 @@ export class AgentTable {
     this.openInStage1.clear();
   }
 
-  /** Opens an agent that has changed, if it has something to offer. */
+  /** Opens an agent after a change if it has something to offer, and closes it otherwise. */
   private restock(agent: number): void {
     if (this.offerable[agent] === 0 || !this.hasAnything(agent)) return this.unstock(agent);
     if (this.families.list.length > 0) this.families.noteFree(agent, this.free);

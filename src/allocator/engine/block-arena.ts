@@ -1,8 +1,8 @@
 /**
- * Blocks of numbers in one array, with reuse. Twin of native/core/block_arena.
+ * Allocates blocks of numbers within one array, and reuses freed blocks. Twin of native/core/block_arena.
  *
- * A block has a power of two of cells, and is known by its first cell. Free blocks of one size form a chain through
- * their first cells. The array may move whenever a block is taken.
+ * The size of a block is a power of two, and a block is identified by the index of its first cell. The free blocks of
+ * each size form a linked list through their first cells. The array may be reallocated whenever a block is taken.
  */
 import { grown } from './grown.js';
 
@@ -10,17 +10,17 @@ const NONE = -1;
 const FIRST_CELLS = 256;
 const CACHE_LINE = 64;
 
-/** Positions must fit 32-bit integers. */
+/** The index of each cell must fit into a 32-bit integer. */
 const MAX_CELLS = 2 ** 31 - 1;
 
-/** The logarithm of the size of the smallest block with so many cells. REQUIRES: `count` > 0. */
+/** The binary logarithm of the smallest block size that holds `count` cells. REQUIRES: `count` > 0. */
 export function sizeClassOf(count: number): number {
   return 32 - Math.clz32(count - 1);
 }
 
 export class BlockArena<Cells extends Int32Array | Float64Array> {
   cells: Cells;
-  /** The cells of all blocks, free or not. */
+  /** The number of cells in all blocks, including the free blocks. */
   size = 0;
   private readonly firstFree = new Int32Array(32).fill(NONE);
 
@@ -28,7 +28,7 @@ export class BlockArena<Cells extends Int32Array | Float64Array> {
     this.cells = new kind(FIRST_CELLS);
   }
 
-  /** A block with room for `count` cells. REQUIRES: `count` > 0. */
+  /** Allocates a block with at least `count` cells, and returns its start. REQUIRES: `count` > 0. */
   take(count: number): number {
     const sizeClass = sizeClassOf(count);
     const block = this.firstFree[sizeClass]!;
@@ -46,7 +46,7 @@ export class BlockArena<Cells extends Int32Array | Float64Array> {
   }
 
   private append(count: number): number {
-    // A block spans as few cache lines as possible.
+    // Align the block, so that it spans as few cache lines as possible.
     const alignment = Math.min(count, CACHE_LINE / this.cells.BYTES_PER_ELEMENT);
     const block = Math.ceil(this.size / alignment) * alignment;
     if (block + count > MAX_CELLS) throw new RangeError('the engine ran out of memory');

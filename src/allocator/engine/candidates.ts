@@ -1,6 +1,8 @@
 /**
- * The agents that a stage has yet to visit: open ones, and closed ones while a fresh client may get something on them.
- * Twin of native/core/candidates. It tests single agents, so a stage that ends early never lists them all.
+ * The candidates of a stage: the agents that it has yet to visit. Twin of native/core/candidates.
+ *
+ * These are the open agents, and the closed agents on which a fresh client may get a grant. Single agents can be
+ * tested, so a stage that ends early never has to list all candidates.
  *
  * Invariant: no agent becomes a candidate during a stage.
  */
@@ -8,10 +10,13 @@ import type { AgentSet } from './agent-set.js';
 import { Reach } from './reach.js';
 import type { EngineTables } from './tables.js';
 
-/** Reading one amount of all agents takes about as long as testing one in so many agents. */
+/** Scanning one kind's amounts on all agents is about this many times faster than testing each agent. */
 const SCAN_GAIN = 16;
 
-/** The reach of all clients costs as much as a visit that asks them all. It does not pay for so few open agents. */
+/**
+ * With at most this many open agents, the reach of all clients is not computed. That would cost as much as a visit that
+ * tries every client.
+ */
 const FEW_OPEN = 2;
 
 export class Candidates {
@@ -21,7 +26,7 @@ export class Candidates {
   open: AgentSet;
   private allAgents = true;
   private stage = 2;
-  /** What each task of the fresh clients needs at least. */
+  /** For each kind, the smallest amount that any task of the fresh clients needs. */
   private readonly least: Float64Array;
   private readonly reachOfAll: Reach;
   private readonly reachOfFresh: Reach;
@@ -33,7 +38,9 @@ export class Candidates {
     this.reachOfFresh = new Reach(tables);
   }
 
-  /** Until `beginStage`, the candidates are those of stage 2, which include those of stage 1. */
+  /**
+   * Starts a cycle. Until `beginStage` is called, the candidates are those of stage 2, which include those of stage 1.
+   */
   beginCycle(allAgents: boolean): void {
     this.allAgents = allAgents;
     this.findLeast();
@@ -57,12 +64,12 @@ export class Candidates {
     return this.reachOfFresh.has(agent) && agents.hasAtLeast(agent, this.least);
   }
 
-  /** An upper bound of their number. */
+  /** An upper bound on the number of candidates. */
   atMost(): number {
     return this.smallest(this.open, this.reachOfAll).size + this.closedAtMost();
   }
 
-  /** Fills `listed`, and returns their number. */
+  /** Writes the candidates into `listed`, and returns their number. */
   list(): number {
     const { agents } = this.tables;
     if (this.listed.length < 2 * agents.capacity) this.listed = new Int32Array(2 * agents.capacity);
@@ -77,7 +84,7 @@ export class Candidates {
     return this.keep(count, agents.findWith(kind, this.least[kind]!, this.listed, count), false);
   }
 
-  /** Drops the agents that are out of the reach of the clients that still wait. */
+  /** Removes the candidates on which quota or constraints rule out a grant for every client that still waits. */
   narrow(): void {
     const { ready } = this.tables;
     const { reachOfAll, reachOfFresh, stage } = this;
@@ -113,14 +120,19 @@ export class Candidates {
     return Math.min(stocked.size - this.open.size, this.smallest(stocked, this.reachOfFresh).size);
   }
 
-  /** The smallest of the sets that a candidate must be in: this one, the reach, and the named agents. */
+  /**
+   * Returns the smallest of the sets that a candidate must be in: `set`, the agents in `reach`, and the named agents.
+   */
   private smallest(set: AgentSet, reach: Reach): AgentSet {
     const { named } = this.tables.agents;
     const smaller = !this.allAgents && named.size < set.size ? named : set;
     return !reach.isEverywhere && reach.agents.size < smaller.size ? reach.agents : smaller;
   }
 
-  /** Keeps the open, or the closed, candidates in a part of the list; returns its new end. */
+  /**
+   * Filters the part of the list from `start` to `end`. It keeps the open candidates if `areOpen` is true, and the
+   * closed candidates otherwise. Returns the new end of that part.
+   */
   private keep(start: number, end: number, areOpen: boolean): number {
     const { listed, open } = this;
     let count = start;

@@ -1,16 +1,19 @@
 /**
- * Sets of clients with repetitions, one for each refusal. Twin of native/core/client_sets.
+ * A multiset of clients for each refusal. Twin of native/core/client_sets.
  *
- * A set is a list while a bitset would take more than `WORDS_PER_CLIENT` words for each member. So memory grows with
- * the members, not with the clients that exist. Lists and bitsets are blocks in one array, with a power of two of
- * words.
+ * A set is stored as a list if a bitset would take more than `WORDS_PER_CLIENT` words for each member. Memory therefore
+ * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks in one array;
+ * their lengths are powers of two.
  */
 import { grown } from './grown.js';
 
 const WORDS_PER_CLIENT = 8;
 const SMALLEST_BLOCK = 4;
 
-/** Fields of a set: the first word of its block, the block's length, its different members, and 1 for a bitset. */
+/**
+ * Each set has four integers: the start of its block, the block's length, the number of distinct members, and 1 if the
+ * block is a bitset.
+ */
 const FIELDS = 4;
 const ROOM = 1;
 const SIZE = 2;
@@ -23,11 +26,11 @@ function powerOfTwoFor(count: number): number {
 export class ClientSets {
   private sets = new Int32Array(0);
   private words = new Int32Array(1024);
-  /** The words of all blocks, free or not. */
+  /** The number of words in all blocks, including the free blocks. */
   wordCount = 0;
   /** The starts of free blocks, by their length. */
   private readonly free = new Map<number, number[]>();
-  /** By set and client: how often the client was added again. */
+  /** For each set and client, how many more times the client was added after the first time. */
   private readonly repetitions = new Map<number, Map<number, number>>();
 
   /** Adds empty sets until there are `count`. */
@@ -85,7 +88,7 @@ export class ClientSets {
     return members;
   }
 
-  /** Moves the members to a block with room for another client, as a list or as a bitset. */
+  /** Moves the members of a set to a block that also has room for `client`. The new block is a list or a bitset. */
   private grow(at: number, client: number): void {
     if (this.sets[at + ROOM] === 0) return this.place(at, SMALLEST_BLOCK, false);
 
@@ -99,14 +102,14 @@ export class ClientSets {
     for (const member of members) this.insert(at, member);
   }
 
-  /** Gives an empty set its block. */
+  /** Allocates a block of `room` words for an empty set. */
   private place(at: number, room: number, isBits: boolean): void {
     this.sets[at] = this.takeBlock(room);
     this.sets[at + ROOM] = room;
     this.sets[at + IS_BITS] = isBits ? 1 : 0;
   }
 
-  /** The start of a block of zeros. */
+  /** Allocates a block filled with zeros, and returns its start. */
   private takeBlock(room: number): number {
     const start = this.free.get(room)?.pop();
     if (start !== undefined) {
@@ -137,7 +140,7 @@ export class ClientSets {
     else words[words.indexOf(client, start)] = words[start + size]!;
   }
 
-  /** False if the client was added only once. */
+  /** Removes one repetition of the client from the set. Returns false if the client was added only once. */
   private removeRepetition(set: number, client: number): boolean {
     if (this.repetitions.size === 0) return false;
 

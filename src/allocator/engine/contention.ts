@@ -1,26 +1,30 @@
 /**
  * Decides whether the clients with stated demand must share an agent task by task. Twin of native/core/contention.
  *
- * An agent costs an offer for each client that gets a part of it. So the first client takes all that fits if there is
- * enough for all, or else up to its allowance: the tasks that DRF gives it of all free resources
- * (docs/internals/allocator/demand.md, "Competing clients").
+ * Dividing an agent is costly, because each client that gets a part needs an offer of its own. So if the cluster has
+ * enough for all clients, the first client takes all that fits. Otherwise it takes up to its allowance: the number of
+ * tasks that DRF gives it out of all free resources (docs/internals/allocator/demand.md, "Competing clients").
  */
 import type { EngineOptions } from './engine.js';
 import { Filling } from './filling.js';
 import { Slots } from './slots.js';
 import type { EngineTables } from './tables.js';
 
-/** The part of a visit used here. */
+/** The part of `Visit` used here. */
 interface Visit {
   wouldTake(client: number, stage: number): boolean;
 }
 
-/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+/**
+ * Allowances are used only if the free slots hold this many tasks for each competitor. With fewer, they save no offers.
+ */
 const MIN_TASKS_EACH = 2;
-/** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
+/**
+ * After this many fillings, a stage divides the remaining agents task by task, because each filling reads all agents.
+ */
 const MAX_FILLINGS = 32;
 
-/** The competitors below one top-level role. */
+/** The demand of the competitors below one top-level role. */
 interface QuotaDemand {
   clients: number;
   tasks: number;
@@ -29,25 +33,36 @@ interface QuotaDemand {
 }
 
 export class Contention {
-  /** The clients whose demand can be divided. The cycle lists them; some may have got all their tasks since. */
+  /**
+   * The clients whose demand can be served task by task. The cycle lists them once, so some may have got all their
+   * tasks since.
+   */
   readonly waiting: number[] = [];
-  /** The waiting clients that could use an agent that this stage has visited, and the others. */
+  /**
+   * Competitors are the waiting clients that could use an agent that this stage has visited. The other waiting clients
+   * are bystanders.
+   */
   private competitors: number[] = [];
   private bystanders: number[] = [];
   private stage = 2;
   private salt = 0;
   /**
+   * How the free resources compare with the demand of the competitors:
+   *
    * - `enough`: the tasks of all competitors fit into the cluster.
-   * - `short`: they do not, and the requests have allowances.
+   * - `short`: not all tasks fit, so each request has an allowance.
    * - `contended`: every further agent of the stage is divided task by task.
    */
   private supply: 'enough' | 'short' | 'contended' = 'enough';
   private readonly slots: Slots;
   private readonly filling: Filling;
   private fillings = 0;
-  /** The slots of the allowances, less those of the agents visited since. */
+  /** The slots that all allowances take, minus the slots of the agents visited since the allowances were set. */
   private allowedSlots = 0;
-  /** The slots of the smallest allowance that is below the wanted tasks. An agent with no more needs no dry run. */
+  /**
+   * The size in slots of the smallest allowance that is below its request's wanted tasks. An agent with at most this
+   * many slots needs no dry run, because no request can exceed its allowance there.
+   */
   private leastAllowance = 0;
 
   constructor(
@@ -68,12 +83,13 @@ export class Contention {
     this.competitors.length = 0;
   }
 
-  /** Whether the visited agent must be divided. Called once in a visit. */
+  /** Whether the visited agent must be divided among several clients. A visit calls this at most once. */
   mustDivide(agent: number): boolean {
     if (!this.areSeveralWaiting()) return false;
     if (this.supply === 'contended') return true;
 
-    // An incremental cycle skips the agents on which nothing is granted, so these must not change the verdict.
+    // An agent on which no client would take anything must not change the state here, because an incremental cycle
+    // skips such agents and must get the same result.
     if (this.waiting.findLast((client) => this.visit.wouldTake(client, this.stage)) === undefined) return false;
 
     const isOutdated = this.admitCompetitors() || (this.supply === 'short' && !this.spendsSlots(agent));
@@ -86,7 +102,7 @@ export class Contention {
     return this.slots.needsMix(agent) || this.slots.atMostOn(agent) > this.leastAllowance;
   }
 
-  /** Call it after a change of the client's allowances. */
+  /** Updates the smallest allowance. Call this after the client's allowances have changed. */
   noteAllowances(client: number): void {
     if (this.leastAllowance <= 0 || !this.tables.demands.isDivisible(client)) return;
 
@@ -101,13 +117,16 @@ export class Contention {
     return this.supply === 'short' && !this.slots.needsMix(agent);
   }
 
-  /** False if the allowances cannot fill the agent. */
+  /**
+   * Subtracts the agent's slots from the allowed slots. Returns false if the allowances are too small to fill the
+   * agent.
+   */
   private spendsSlots(agent: number): boolean {
     this.allowedSlots -= this.slots.on(agent);
     return this.allowedSlots >= 0;
   }
 
-  /** Drops satisfied clients from the end of the list until its last two wait. */
+  /** Whether at least two clients still wait. Clients that are no longer ready are removed from the end of the list. */
   private areSeveralWaiting(): boolean {
     const { waiting } = this;
     while (waiting.length >= 2) {
@@ -118,7 +137,7 @@ export class Contention {
     return false;
   }
 
-  /** Makes competitors of the bystanders that could use the visited agent. Returns whether there are any. */
+  /** Turns the bystanders that could use the visited agent into competitors. Returns whether there were any. */
   private admitCompetitors(): boolean {
     const { competitors, stage, visit } = this;
     const before = competitors.length;
@@ -139,7 +158,8 @@ export class Contention {
     this.competitors = this.competitors.filter((client) => this.tables.ready.has(client));
     if (this.competitors.length < 2) return 'enough';
 
-    // In a full cluster the sum of all free resources decides, and no agent needs to be read.
+    // A shortcut for a full cluster: if the sum of all free resources holds fewer slots than there are competitors, no
+    // agent needs to be read.
     slots.begin(this.competitors);
     const kind = agents.scarcestKind(slots.size);
     if (kind >= 0 && agents.headroom[kind]! < this.competitors.length * slots.size[kind]!) return 'contended';
@@ -157,8 +177,9 @@ export class Contention {
   }
 
   /**
-   * The slots that the competitors get, however their tasks are placed. Large tasks leave gaps, which go to small ones
-   * out of turn; so a reserve remains from which the other clients catch up. A later filling shares what is left.
+   * The number of slots that the competitors are sure to get, however their tasks are placed. Large tasks leave gaps,
+   * which clients with small tasks fill out of turn. So a reserve is held back, from which the other clients can catch
+   * up. A later filling shares what is left.
    */
   private certainSlots(): number {
     const { slots } = this;
@@ -181,14 +202,17 @@ export class Contention {
     return this.allowedSlots > 0 ? 'short' : 'contended';
   }
 
-  /** Whether a gang or a client without stated demand waits. What these will take is unknown. */
+  /** Whether a gang or a client without stated demand is waiting. How much such a client will take is unknown. */
   private doOthersWait(): boolean {
     let areAllDivisible = true;
     this.tables.ready.forEachWhile((client) => (areAllDivisible = this.tables.demands.isDivisible(client)));
     return !areAllDivisible;
   }
 
-  /** The tasks that quota would allow if each request were the only one. */
+  /**
+   * The sum, over the requests of all competitors, of the tasks that quota would allow if that request were the only
+   * one.
+   */
   private tasksWithinQuota(): number {
     const { demands, forest, headroom, roles } = this.tables;
     const isGoverned = this.stage === 2 && headroom.requiredAny;
@@ -208,7 +232,10 @@ export class Contention {
     return sum;
   }
 
-  /** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
+  /**
+   * Whether quota is short: the competitors need more than a limit that they share, or more than the guarantees of
+   * other roles leave.
+   */
   private isQuotaContended(): boolean {
     const { agents, headroom, roles } = this.tables;
     if (roles.limitedCount === 0 && !headroom.requiredAny) return false;

@@ -1,9 +1,10 @@
 /**
- * One allocation cycle over the open candidates: stage 1 for unmet guarantees, stage 2 for all clients. Twin of
- * native/core/cycle.
+ * Runs one allocation cycle over the candidate agents. Stage 1 serves unmet guarantees, and stage 2 serves all clients.
+ * Twin of native/core/cycle.
  *
- * Skipping is exact: an agent is closed only when a visit would grant nothing, and every change that could create
- * demand opens it again or makes a client fresh (docs/internals/allocator/incremental.md).
+ * Skipping closed agents never changes the result. An agent is closed only when a visit would grant nothing, and every
+ * change that could allow a grant either opens the agent again or makes a client fresh
+ * (docs/internals/allocator/incremental.md).
  */
 import { stageSalt } from '../../base/mix32.js';
 import { Candidates } from './candidates.js';
@@ -13,19 +14,25 @@ import { VisitOrder } from './visit-order.js';
 import type { EngineTables } from './tables.js';
 import type { Visit, VisitMaker } from './visit.js';
 
-/** The candidates are narrowed after so many consecutive visits without a grant, then after twice as many. */
+/** The candidates are narrowed after this many consecutive visits without a grant. The number then doubles. */
 const VAIN_VISITS = 8;
-/** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
+/**
+ * The candidates are narrowed only if more than one agent in this many is a candidate, because narrowing reads all
+ * agents, 32 at a time.
+ */
 const WORTH_NARROWING = 64;
 
 export class Cycle {
-  /** Set when quota, consumption or headroom may have moved since the last cycle. */
+  /** Set when quota, consumption or headroom may have changed since the last cycle. */
   quotaMoved = true;
-  /** Set when a client may now accept more than before on any agent. */
+  /** Set when a change may let any client accept more on any agent. The next cycle then opens all agents. */
   relaxed = true;
-  /** Maximum number of grants in a cycle; 0: unlimited. */
+  /** The maximum number of grants in a cycle; 0 means no limit. */
   mostGrants = 0;
-  /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
+  /**
+   * With more agents than this, a cycle uses the permuted order if grants are limited or a client states its demand. -1
+   * means that the hashed order is always used.
+   */
   maxHashed = -1;
   private readonly visit: Visit;
   private readonly candidates: Candidates;
@@ -61,7 +68,8 @@ export class Cycle {
 
     if (ready.isAny && this.candidates.atMost() > 0) this.runStages(run);
 
-    // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
+    // After a cycle over all agents, the skipped agents have nothing for any client either, so all agents are closed.
+    // That does not hold if `mostGrants` has cut the cycle short.
     if (allAgents && !this.isFull()) {
       agents.closeAll();
       ready.clearFresh();
@@ -71,14 +79,17 @@ export class Cycle {
     if (ready.allowsOverdraft) ready.allowOverdraft(false);
   }
 
-  /** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
+  /**
+   * Opens all agents that this cycle may visit. A closed agent has nothing for the clients within their grant limit,
+   * but may have something for a client that uses its overdraft.
+   */
   private openCandidates(allAgents: boolean): void {
     const { agents } = this.tables;
     if (allAgents) agents.openAll();
     else for (const agent of agents.named.members()) agents.openAgent(agent);
   }
 
-  /** Opens agents for the changes since the last cycle. */
+  /** Opens the agents on which changes since the last cycle may allow a grant. */
   private reopen(): void {
     const { agents, headroom, ready } = this.tables;
     if (this.quotaMoved) {
@@ -99,8 +110,8 @@ export class Cycle {
   }
 
   /**
-   * Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. That
-   * can wait until a cycle has a closed candidate.
+   * Makes a client fresh if its role was activated or consumes less of its quota; the clients of other roles can only
+   * get less than before. This is put off until a cycle has a closed agent to consider.
    */
   private refreshRelaxed(allAgents: boolean): void {
     const { agents, ready, roles } = this.tables;
@@ -126,11 +137,15 @@ export class Cycle {
     if (headroom.requiredAny) this.runStage(run, 1);
     this.runStage(run, 2);
     headroom.end();
-    // Stage 2 may have met guarantees that `required` still counts, so check again.
+    // Stage 2 may have met guarantees that `required` still counts. So if headroom has reduced an offer, the next cycle
+    // must compute the headroom again.
     this.quotaMoved = headroom.heldBack > 0;
   }
 
-  /** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
+  /**
+   * Collects the stated demand of the ready clients. This is put off until the first visit, because in a full cluster a
+   * cycle often has no candidate to visit.
+   */
   private readDemands(): void {
     const { demands, ready } = this.tables;
     const { visit } = this;
@@ -164,7 +179,7 @@ export class Cycle {
     this.visitAgents(agent, run, stage);
   }
 
-  /** Starts the order of a stage. Returns its first candidate, or -1. */
+  /** Starts the order in which a stage visits agents. Returns the first candidate, or -1 if there is none. */
   private firstAgent(stage: number, salt: number): number {
     this.candidates.beginStage(stage);
     this.order.start(salt, this.isPermuted());
@@ -214,7 +229,7 @@ export class Cycle {
     return this.mostGrants > 0 && this.tables.grants.count >= this.mostGrants;
   }
 
-  /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
+  /** Whether another visit of an agent that was just visited may grant something, even if nothing else changes. */
   private mayInterest(agent: number, run: number): boolean {
     const { agents, roles, headroom } = this.tables;
     if (agents.grantedRun[agent] === run) return true;

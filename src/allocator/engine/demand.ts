@@ -6,17 +6,20 @@ import type { AgentSet } from './agent-set.js';
 import type { EngineLot } from './agent-table.js';
 import { LotFlag } from './opcodes.js';
 
-/** Equal tasks that a client waits for. */
+/** A request: a number of equal tasks that a client waits for. */
 export interface EngineRequest {
-  /** Index of a set of excluded agents; -1: none. */
+  /** The constraint: an index into the sets of excluded agents, or -1 if the request has none. */
   readonly constraint: number;
   /** What one task needs. */
   readonly entries: readonly { readonly kind: number; readonly amount: number }[];
-  /** Tasks still to be offered. */
+  /** The number of tasks that have yet to be offered. */
   wanted: number;
-  /** In a dry run, the tasks that it has booked; then those of the next grant. Otherwise 0. */
+  /**
+   * The number of tasks that a dry run has booked for the request, which the next grant then offers. It is 0 at all
+   * other times.
+   */
   portion: number;
-  /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
+  /** How many of the wanted tasks DRF gives the request, regardless of agents. Valid only while the supply is short. */
   allowance: number;
 }
 
@@ -28,21 +31,23 @@ export function needOf({ entries }: EngineRequest, kind: number): number {
 }
 
 /**
- * The tasks to which an offer is cut: all that fit, the next step of a division, that of a matching, or the portions
- * that a dry run has found.
+ * Selects the tasks to which an offer is cut: all tasks that fit, the next step of a division, the next step of a
+ * matching, or the portions that a dry run has found.
  */
 export type CutMode = 'all' | 'step' | 'match' | 'portion';
 
-/** A step of a matching takes one task, and one more for each so many that its request has got. */
+/** A step of a matching takes one task, plus one for every `SINGLE_MATCHES` tasks in the request's portion. */
 const SINGLE_MATCHES = 256;
 
 /**
- * A step of a division takes one task, and one more for each so many that still fit. That bounds the work for tiny
- * tasks; the last steps, which decide the shares, are single tasks.
+ * A step of a division takes one task for every `SINGLE_STEPS` tasks that still fit, rounded up. This bounds the work
+ * for tiny tasks. The last steps, which decide the shares, are still single tasks.
  */
 const SINGLE_STEPS = 4096;
 
-/** Lots that are not interchangeable with plain amounts, or cannot be divided. */
+/**
+ * Stated tasks do not use lots with these flags, because such lots cannot replace plain amounts or cannot be divided.
+ */
 export const NOT_FOR_TASKS = LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.INDIVISIBLE | LotFlag.SPECIAL;
 
 const NO_REQUESTS: readonly EngineRequest[] = [];
@@ -51,7 +56,7 @@ export class DemandTable {
   private readonly requests: (readonly EngineRequest[] | undefined)[] = [];
   /** Number of clients that state a demand. */
   count = 0;
-  /** Clients whose demand is a gang. A part of its tasks is of no use, so it is not divided. */
+  /** The clients whose demand is a gang. Such a demand is never divided, because a gang needs all its tasks at once. */
   private readonly gangs = new Set<number>();
   /** Clients that have declined an offer for their demand, and have got none since. */
   readonly declined = new Set<number>();
@@ -64,7 +69,7 @@ export class DemandTable {
     return this.requests[client] ?? NO_REQUESTS;
   }
 
-  /** Undefined: the client states nothing. */
+  /** Replaces the client's stated demand. `undefined` means that the client states no demand. */
   set(client: number, requests: readonly EngineRequest[] | undefined): void {
     if (this.states(client)) this.count--;
     if (requests !== undefined) this.count++;
@@ -83,14 +88,14 @@ export class DemandTable {
     return this.states(client) && !this.gangs.has(client);
   }
 
-  /** The wanted tasks of all requests of the client. */
+  /** The number of tasks that the client waits for, over all its requests. */
   wantedBy(client: number): number {
     let tasks = 0;
     for (const { wanted } of this.of(client)) tasks += wanted;
     return tasks;
   }
 
-  /** Whether the client waits for anything; true if it states nothing. */
+  /** Whether the client waits for any task. A client that states no demand always counts as waiting. */
   isWaiting(client: number): boolean {
     const requests = this.requests[client];
     if (requests === undefined) return true;
@@ -98,13 +103,16 @@ export class DemandTable {
     return false;
   }
 
-  /** Whether the client waits for a task that needs this kind; true if it states nothing. */
+  /** Whether the client waits for a task that needs this kind. Always true for a client that states no demand. */
   takes(client: number, kind: number): boolean {
     if (!this.states(client)) return true;
     return this.of(client).some(({ wanted, entries }) => wanted > 0 && entries.some((entry) => entry.kind === kind));
   }
 
-  /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
+  /**
+   * Lowers each amount in `least` to the smallest amount that a waiting task of the client needs. If `isFirst` is true,
+   * the old contents of `least` are ignored.
+   */
   keepLeast(client: number, least: Float64Array, isFirst: boolean): void {
     if (!this.states(client)) return void least.fill(0);
 
@@ -119,7 +127,10 @@ export class DemandTable {
     }
   }
 
-  /** Whether the client waits for different tasks, so that a smaller offer may contain others. */
+  /**
+   * Whether the client waits for tasks of several requests. A smaller offer may then contain other tasks than a larger
+   * one.
+   */
   isMixed(client: number): boolean {
     let waiting = 0;
     for (const { wanted } of this.of(client)) if (wanted > 0) waiting++;
@@ -127,14 +138,14 @@ export class DemandTable {
   }
 }
 
-/** Cuts shaped offers to the tasks that fit into them. */
+/** Reduces a shaped offer to the resources that the tasks which fit into it need. */
 export class TaskCut {
-  /** The number of tasks in the last cut, for each of `count` requests. */
+  /** For each of the first `count` requests, the number of its tasks in the last cut. */
   tasks = new Float64Array(16);
   count = 0;
-  /** Whether a step takes all that fits of an allowance, instead of one task. */
+  /** Whether a step of a division takes all tasks of an allowance that fit, instead of a single task. */
   usesAllowances = false;
-  /** The request that takes a step of a matching. */
+  /** The request for which the current step of a matching is cut. */
   matched: EngineRequest | null = null;
   private readonly left: Float64Array;
   private readonly needed: Float64Array;
@@ -148,8 +159,8 @@ export class TaskCut {
   }
 
   /**
-   * Fills `tasks`, and reduces the offer (plain amounts, and an amount for each lot) to what they need; false if none
-   * fits.
+   * Counts the tasks that fit into the offer in `tasks`, and reduces the offer to what these tasks need. The offer
+   * consists of plain amounts and an amount for each lot. Returns false if no task fits.
    */
   cut(
     agent: number,
@@ -172,7 +183,8 @@ export class TaskCut {
     if (!this.countTasks(agent, requests, mode)) return false;
     for (let l = 0; l < agentLots.length; l++) {
       const { kind, flags } = agentLots[l]!;
-      // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
+      // Ranges and sets are offered whole. But a step of a dry run takes only the items that it needs, because the
+      // unused items will return and serve other clients.
       const isCounted = mode === 'step' || mode === 'match' || (flags & LotFlag.NON_SCALAR) === 0;
       if (needed[kind]! <= 0) lots[l] = 0;
       else if (isCounted && lots[l]! > needed[kind]!) lots[l] = needed[kind]!;
@@ -185,7 +197,7 @@ export class TaskCut {
     return true;
   }
 
-  /** Counts the tasks that fit, request by request, and what they need. */
+  /** Counts the tasks that fit, request by request, and adds up what they need. Returns whether any task fits. */
   private countTasks(agent: number, requests: readonly EngineRequest[], mode: CutMode): boolean {
     const { left, needed } = this;
     let any = false;

@@ -1,19 +1,22 @@
-/** Descriptors: the properties of resources except their amounts, by number. Twin of native/core/descriptors. */
+/**
+ * The table of descriptors. A descriptor has all properties of a resource except its amount, and is identified by a
+ * number. Twin of native/core/descriptors.
+ */
 
 export interface EngineDescriptor {
   /**
-   * The first descriptor of the same resource. Two descriptors of one resource differ in details that only the caller
-   * knows, such as where a volume is mounted. Their lots combine.
+   * The number of the first descriptor of the same resource. Descriptors with the same identity differ only in details
+   * that the engine does not know, such as where a volume is mounted. Their lots are added up.
    */
   readonly identity: number;
   readonly kind: number;
-  /** Bits of `LotFlag`; none for a plain resource. */
+  /** The bits of `LotFlag`; 0 for a plain resource. */
   readonly flags: number;
   /** The role that the resource is reserved for; -1: none. */
   readonly role: number;
-  /** The thousandths in one copy of an indivisible resource; 1 for other resources. */
+  /** For an indivisible resource, the amount of one copy in thousandths. For other resources, 1. */
   readonly unit: number;
-  /** Orders the lots of a value, as words in a dictionary. */
+  /** The sort key of the resource. The lots of a value are sorted by their keys, in lexicographic order. */
   readonly key: readonly number[];
 }
 
@@ -27,7 +30,10 @@ export class DescriptorTable {
     if (descriptor.role >= 0) this.reservedRoles.add(descriptor.role);
   }
 
-  /** Negative if the lots of `a` come before those of `b`, and 0 if they combine. */
+  /**
+   * Compares two descriptors. The result is negative if lots of `a` come first, and 0 if both describe the same
+   * resource.
+   */
   compare(a: number, b: number): number {
     return a === b ? 0 : compareKeys(this.list[a]!, this.list[b]!);
   }

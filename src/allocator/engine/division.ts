@@ -1,17 +1,17 @@
 /**
  * A dry run that divides agents among competing clients. Twin of native/core/division.
  *
- * It books one step after the other in the real tables, so that sorters, quota and reservations apply to each. It is
- * then rolled back. What remains is the `portion` of each request, which is granted in one piece on each agent.
+ * The dry run books its steps in the real tables, so that sorters, quota and reservations apply to each step. The
+ * tables are then rolled back. Only the `portion` of each request remains, which is granted in one piece on each agent.
  */
 import type { Offering } from './offering.js';
 import type { EngineTables } from './tables.js';
 
 /** What the dry run has booked for a client. */
 interface Booking {
-  /** The quota consumption of its top-level role before its first step. */
+  /** The quota consumption of the client's top-level role before the client's first step. */
   readonly consumed: Float64Array;
-  /** What the rollback adds to its sorter nodes. */
+  /** The amounts that the rollback adds to the client's sorter nodes. They are zero or negative. */
   readonly refund: Float64Array;
   steps: number;
 }
@@ -22,9 +22,9 @@ export class Division {
   /** Counts the calls of `admitAll`, so that `droppedIn` needs no clearing. */
   private serial = 0;
   private readonly droppedIn: number[] = [];
-  /** By client; later divisions reuse them. */
+  /** The booking of each client. Later divisions reuse the entries. */
   private readonly bookings = new Map<number, Booking>();
-  /** The clients with steps, in the order of their first ones. */
+  /** The clients for which a step was booked, in the order of their first steps. */
   private readonly booked: number[] = [];
   /** The free and the required headroom before the first step. */
   private readonly free: Float64Array;
@@ -44,12 +44,12 @@ export class Division {
     return (this.bookings.get(client)?.steps ?? 0) > 0;
   }
 
-  /** The client gets no further step on this agent. */
+  /** Excludes the client from further steps, until `admitAll` is called. */
   drop(client: number): void {
     this.droppedIn[client] = this.serial;
   }
 
-  /** Undoes all drops. */
+  /** Lets all dropped clients take steps again. */
   admitAll(): void {
     this.serial++;
   }
@@ -58,7 +58,9 @@ export class Division {
     return this.droppedIn[client] === this.serial;
   }
 
-  /** Books the shaped offer, which has `tasks` for each request of the client. */
+  /**
+   * Books the shaped offer as a step of the client. `tasks` has the number of tasks for each of the client's requests.
+   */
   book(agent: number, client: number, offering: Offering, tasks: Float64Array): void {
     const { agents, demands, headroom, roles } = this.tables;
     if (this.steps === 0) this.save();
@@ -84,7 +86,7 @@ export class Division {
     headroom.required.set(this.required);
     headroom.recount();
 
-    // Backwards, because the earliest booking of a top-level role has its original consumption.
+    // Go backwards, because only the earliest booking of a top-level role has saved the role's original consumption.
     for (const client of this.booked.toReversed()) {
       const { consumed, refund, steps } = this.bookings.get(client)!;
       roles.consumed.set(consumed, this.topRoleOf(client) * roles.kinds);

@@ -4,8 +4,8 @@
  * Agents, roles, clients (a framework in a role), sorter nodes and resource kinds are small integers assigned by the
  * caller; amounts are integers of thousandths held in doubles (exact below 2^53). State changes are a program of
  * operations in `ops` (see `opcodes.ts`); one call runs an allocation cycle. There are two implementations,
- * `typescript-engine.ts` and `native/core`, which must agree bit for bit. An engine keeps the ledger: what is free, held and
- * filtered on each agent (docs/internals/allocator/ledger.md).
+ * `typescript-engine.ts` and `native/core`, which must agree bit for bit. An engine keeps the ledger: what is free,
+ * held and filtered on each agent (docs/internals/allocator/ledger.md).
  */
 
 /** Integers per grant in `AllocationEngine.grants`. */
@@ -14,7 +14,10 @@ export const GRANT_STRIDE = 4;
 export const GrantField = {
   CLIENT: 0,
   AGENT: 1,
-  /** Numbers the values of a cycle from 0, in order of their first grants. Equal grants often have the same one. */
+  /**
+   * The index of the grant's value among the values of the cycle, in the order of their first grants. Equal grants
+   * often share an index.
+   */
   VALUE: 2,
   /** The position of the value in `AllocationEngine.amounts`. */
   OFFSET: 3,
@@ -26,7 +29,9 @@ export const MAX_KINDS = 1024;
 /** Doubles in a new operation buffer: 512 KiB, a few thousand operations. */
 export const OPS_CAPACITY = 65536;
 
-/** Counters of an engine since its creation; the work counters show the cost of an algorithm. */
+/**
+ * What an engine has done since its creation. The counts of visits, checks and sorts measure the cost of an algorithm.
+ */
 export interface EngineCounters {
   cycles: number;
   visits: number;
@@ -36,8 +41,8 @@ export interface EngineCounters {
 }
 
 /**
- * Gives the key of a role or a framework; the smallest key gets the next offer. Amounts are by resource name, in
- * thousandths. Both records have the same names: those that the cluster has, and that count for fair sharing.
+ * Computes the sort key of a role or a framework; the smallest key gets the next offer. Amounts are by resource name,
+ * in thousandths. Both records have the same names: those of the cluster's resources that count for fair sharing.
  */
 export type SortKey = (
   allocation: Readonly<Record<string, number>>,
@@ -45,7 +50,7 @@ export type SortKey = (
   weight: number,
 ) => number;
 
-/** Keys that replace the dominant share; null: that sorter is built in. */
+/** Custom sort keys that replace the dominant share. Null selects the built-in sorter. */
 export interface SortKeys {
   readonly roles: SortKey | null;
   readonly frameworks: SortKey | null;
@@ -54,16 +59,19 @@ export interface SortKeys {
 }
 
 export interface EngineOptions {
-  /** Resource kinds per vector. A caller that meets more kinds rebuilds the engine with more. */
+  /** The number of resource kinds in a vector. A caller that needs more kinds must create a new engine. */
   readonly kinds: number;
   readonly seed: number;
   readonly randomRoles: boolean;
   readonly randomFrameworks: boolean;
   /** The tree of roles (root 0) is ordered by H-DRF, not by naive DRF. */
   readonly hierarchicalRoles: boolean;
-  /** False: re-sort everything at each visit and visit every agent at each cycle. For comparison only. */
+  /**
+   * If false, every visit sorts everything again, and every cycle visits every agent. This exists only to compare
+   * results and costs with the incremental engine.
+   */
   readonly incremental: boolean;
-  /** Only the TypeScript engine takes them. */
+  /** Custom sort keys. Only the TypeScript engine supports them. */
   readonly sortKeys?: SortKeys;
 }
 
@@ -83,24 +91,27 @@ export interface AllocationEngine {
   readonly kinds: number;
   /** Operation buffer, written by the caller, read by `apply`. */
   readonly ops: Float64Array;
-  /** Grants of the last cycle in order of granting, `GRANT_STRIDE` integers each. */
+  /** The grants of the last cycle, in the order in which they were made. Each has `GRANT_STRIDE` integers. */
   readonly grants: Int32Array;
   /**
-   * The output of the last cycle or program; valid until the next write to `ops`. A cycle writes for each value of its
-   * grants: the length of its packed lots, the lots, the number of requests in the client's stated demand, and the
-   * tasks that are granted for each.
+   * The output of the last cycle or program; valid until the next write to `ops`. For each value that it grants, a
+   * cycle writes the length of the packed lots, the lots, the number of requests in the client's stated demand, and the
+   * number of tasks granted for each request.
    */
   readonly amounts: Float64Array;
-  /** Replaces `ops` by an empty buffer for `length` numbers. Only very long lists of ranges need it. */
+  /**
+   * Replaces `ops` by an empty buffer for `length` numbers. Only resources with very long lists of ranges need this.
+   */
   enlarge?(length: number): void;
   /**
-   * Executes the operations in `ops[0, length)`. Throws a RangeError, having changed nothing, on a malformed program.
+   * Executes the operations in `ops[0, length)`. Throws a RangeError at the first invalid operation; the operations
+   * before it have been executed.
    */
   apply(length: number): void;
   /**
-   * Runs one allocation cycle numbered `run` over all agents, or over those named since the last cycle.
-   * It first applies a program of this `length`, which saves a small cycle one call of the addon. Returns the number of
-   * grants; `grants` and `amounts` are valid until `ops` is written, or the next call. Throws a RangeError unless `run`
+   * Runs the allocation cycle numbered `run`, over all agents or over those named since the last cycle. It first
+   * applies the program in `ops[0, length)`, which saves a separate call of the addon. Returns the number of grants.
+   * `grants` and `amounts` are valid until the next write to `ops`, or the next call. Throws a RangeError unless `run`
    * is a natural number.
    */
   cycle(run: number, allAgents: boolean, length?: number): number;
@@ -109,14 +120,17 @@ export interface AllocationEngine {
    * there is no such node or `out` is too short.
    */
   sort(root: number, out: Int32Array): number;
-  /** As `sort`, in the order of a weighted shuffle, which depends only on the weights and the salt (32 bits). */
+  /** Like `sort`, but in the order of a weighted shuffle, which depends only on the weights and the 32-bit salt. */
   shuffle(root: number, salt: number, out: Int32Array): number;
-  /** Copies a node's state into `out`: share, grants, then `kinds` allocated amounts. Throws a RangeError as `sort`. */
+  /**
+   * Writes a node's state into `out`: its share, its number of grants, then `kinds` allocated amounts. Throws a
+   * RangeError if there is no such node or `out` is too short.
+   */
   readNode(node: number, out: Float64Array): void;
   /**
    * Writes two vectors into `out`: the quota consumption of the top-level role of `role`, and the free unreserved,
-   * non-revocable resources of the cluster. Throws a RangeError if there is no such role or `out` is too short.
-   * A master needs it, and so does `explainWaiting` under quota.
+   * non-revocable resources of the cluster. Throws a RangeError if there is no such role or `out` is too short. A
+   * master needs this method, and so does `explainWaiting` if there is a quota.
    */
   readQuota?(role: number, out: Float64Array): void;
   counters(): EngineCounters;

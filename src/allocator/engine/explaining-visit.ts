@@ -1,21 +1,23 @@
 /**
- * A visit that records for each client why it was offered something or not. Only explanations use it, so there is no
- * cost otherwise; the decisions are those of `Visit`, and the reason is determined after each.
+ * A visit that records for each client why it got an offer or not. Only explanations use this class, so ordinary cycles
+ * pay nothing for it. `Visit` makes the decisions, and this class determines the reason after each one.
  */
 import type { EngineCounters, EngineOptions } from './engine.js';
 import type { EngineTables } from './tables.js';
 import { Visit } from './visit.js';
 
 /**
- * - `offered`: it gets an offer.
+ * Why a client got an offer on an agent, or did not:
+ *
+ * - `offered`: the client gets an offer.
  * - `capabilities`: the framework lacks a capability that the agent requires.
- * - `constraints`: its offer constraints exclude the agent.
- * - `nothing`: quota, guarantees of others, reservations or its capabilities leave no resources for it.
- * - `minimum`: its share is below the minimum of an offer.
- * - `later`: it revived offers and its offer window is used up; more follow (`firstOffers`).
- * - `demand`: none of the tasks that it waits for fits, or clients with smaller shares get the resources.
- * - `met`: it waits for no more tasks.
- * - `refused`: it declined these resources on this agent, and the filter has not expired.
+ * - `constraints`: the client's offer constraints exclude the agent.
+ * - `nothing`: quota, guarantees of other roles, reservations or its capabilities leave no resources for the client.
+ * - `minimum`: the resources that the client could get are below the minimum for an offer.
+ * - `later`: the client has used up its grant limit, as after a revive with `firstOffers`; more offers follow later.
+ * - `demand`: none of the client's waiting tasks fits, or clients with smaller shares get the resources.
+ * - `met`: the client waits for no more tasks.
+ * - `refused`: the client declined these resources on this agent, and the filter has not expired.
  */
 export type Reason =
   'offered' | 'capabilities' | 'constraints' | 'nothing' | 'minimum' | 'later' | 'demand' | 'met' | 'refused';
@@ -23,7 +25,7 @@ export type Reason =
 export interface Verdict {
   readonly agent: number;
   readonly client: number;
-  /** 1: for guarantees that are not met; 2: for fair shares. */
+  /** Stage 1 serves unmet guarantees, and stage 2 serves fair shares. */
   readonly stage: number;
   readonly reason: Reason;
 }
@@ -99,7 +101,7 @@ export class ExplainingVisit extends Visit {
   private whyNoTasks(client: number): Reason {
     if (this.cutMode === 'all') return this.fitsDemand(client) ? 'refused' : 'demand';
 
-    // A filter that covers one task keeps a client out of a division.
+    // A client takes no part in a division if one of its filters covers a single task, so test an offer of one step.
     this.cutMode = 'step';
     const isDeclined = this.fitsDemand(client) && this.isRefused(client);
     this.cutMode = 'portion';

@@ -2,9 +2,10 @@
  * Progressive filling: shares a number of slots among competing clients in the order of the sorters, within quota and
  * regardless of agents. The result is the `allowance` of each request. Twin of native/core/filling.
  *
- * The work grows with the logarithm of the tasks. A round books large steps until one does not fit. A client was the
- * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
- * last steps back, and continues with smaller ones. The final round allocates single tasks.
+ * The filling works in rounds, so that its cost grows only with the logarithm of the number of tasks. A round books
+ * large steps until one does not fit. Each client was first in the order when it took its last step, so only that step
+ * can exceed its fair share. The next round undoes each client's last step, and continues with smaller steps. The final
+ * round allocates single tasks.
  */
 import { type EngineRequest, needOf } from './demand.js';
 import type { EngineOptions } from './engine.js';
@@ -12,26 +13,32 @@ import { FirstClient, NO_CLIENT } from './first-client.js';
 import type { Slots } from './slots.js';
 import type { EngineTables } from './tables.js';
 
-/** The steps of a round are so many times smaller than those of the round before. */
+/** Each round divides the size of a step by this factor. */
 const SCALING = 4;
-/** Small steps do not correct the large ones of a random sorter, so its first round has at least so many. */
+/**
+ * With a random sorter, the first round is split into at least this many steps, because later small steps do not
+ * correct the large ones.
+ */
 const RANDOM_STEPS = 256;
-/** Bounds a round. Ending it early only leaves more tasks to be divided agent by agent. */
+/**
+ * Limits the steps of a round. If a round ends early, more tasks are left to be divided agent by agent, which is slower
+ * but correct.
+ */
 const MAX_STEPS_PER_CLIENT = 1024;
 
 /** The quota of a top-level role. */
 interface Quota {
   readonly left: Float64Array;
-  /** 1 for the kinds that come from the role's guarantee. The others come from the surplus. */
+  /** For each kind, 1 if it is taken from the role's guarantee, and 0 if it is taken from the surplus headroom. */
   readonly isGuaranteed: Uint8Array;
-  /** Whether it has cut a step of this round. */
+  /** Whether the quota has reduced a step in this round. */
   isReached: boolean;
 }
 
 interface Member {
   readonly client: number;
   readonly quota: Quota;
-  /** Its last step of this round. */
+  /** The request and the number of tasks of the client's last step in this round. */
   lastRequest: EngineRequest | null;
   lastTasks: number;
 }
@@ -111,7 +118,10 @@ export class Filling {
     }
   }
 
-  /** Books the tasks of `step` slots, at least one, as far as quota allows; false if the cluster is too full. */
+  /**
+   * Books as many tasks as fill `step` slots, at least one, as far as the role's quota allows. Returns false if the
+   * free slots or the surplus headroom are too small for the step.
+   */
   private takesStep(member: Member, step: number): boolean {
     const { quota } = member;
     const request = this.nextRequest(member.client)!;

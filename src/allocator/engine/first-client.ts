@@ -8,12 +8,15 @@ import { NodeState } from './opcodes.js';
 import { Shuffles } from './shuffle.js';
 import type { EngineTables } from './tables.js';
 
-/** The dry run. A client that cannot take a step never can again, until the next `begin`. */
+/** The part of a dry run used here. Once `canStep` is false for a client, it must stay false until the next `begin`. */
 interface Steps {
   canStep(client: number): boolean;
 }
 
-/** The first children of a sorter node, which lead to no further step. */
+/**
+ * The first `count` children of a sorter node, below which no client can take a step. `last` is the last of these
+ * children.
+ */
 interface Skipped {
   readonly count: number;
   readonly last: number;
@@ -38,7 +41,7 @@ export class FirstClient {
     if (this.skipped.size > 0) this.skipped.clear();
   }
 
-  /** The client, or `NO_CLIENT`. Random sorters draw their order with the salt. */
+  /** Returns the first client that can take a step, or `NO_CLIENT`. Random sorters derive their order from the salt. */
   find(salt: number): number {
     this.salt = salt;
     return this.options.randomRoles ? this.drawBelow(0, 'roles', 0) : this.firstBelow(0, 'roles');
@@ -49,7 +52,8 @@ export class FirstClient {
     const children = forest.children(parent);
     const count = forest.childCount(parent);
 
-    // A step moves one child. If the last skipped child has kept its place, so have those before it.
+    // Resume after the children that the last search skipped. A step moves only one child, so if the last skipped child
+    // is still in its position, the children before it are too.
     const skipped = this.skipped.get(parent);
     const from = skipped !== undefined && children[skipped.count - 1] === skipped.last ? skipped.count : 0;
 

@@ -15,9 +15,15 @@ export const NO_TASKS: GrantedTasks = { tasks: new Float64Array(0), count: 0 };
 export class GrantList {
   records = new Int32Array(256 * GRANT_STRIDE);
   count = 0;
-  /** The values by `GrantField.VALUE`. The list has a reference, since most are given back before the next cycle. */
+  /**
+   * The granted values, indexed by `GrantField.VALUE`. The list holds a reference to each, because most of them are
+   * returned before the next cycle.
+   */
   readonly granted: number[] = [];
-  /** The grants of earlier cycles. A value's mark is the number, counted over all cycles, of the grant that wrote it. */
+  /**
+   * The number of grants in all earlier cycles. When a grant writes a value to the output, the value is marked with the
+   * grant's number, counted over all cycles. So marks from earlier cycles need no clearing.
+   */
   private earlier = 0;
 
   constructor(

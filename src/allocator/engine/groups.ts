@@ -3,7 +3,7 @@ import { grown } from './grown.js';
 
 export const NO_GROUP = -1;
 
-/** Shared by the groups that never had a member. */
+/** One empty list, shared by all groups that never had a member. */
 const UNUSED: number[] = [];
 
 export class Groups {
@@ -16,7 +16,7 @@ export class Groups {
     return item < this.group.length ? this.group[item]! : NO_GROUP;
   }
 
-  /** In no particular order; valid until the next change. */
+  /** The members of a group, in no particular order. The list is valid until the next change. */
   members(group: number): readonly number[] {
     return group < this.lists.length ? this.lists[group]! : UNUSED;
   }

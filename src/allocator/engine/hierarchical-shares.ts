@@ -9,8 +9,8 @@
  * exhausted kind, since its next request is probably similar. A node is blocked if all its children are.
  *
  * Scaled amounts are rounded down to integers, so sums do not depend on the order of children. Sums are computed on
- * demand. Invariants: if `fresh` is 0 for a node, it is 0 for all its ancestors; the sum of a node is fresh only if
- * those of all its descendants are.
+ * demand. Invariants: if `fresh` is 0 for a node, it is 0 for all its ancestors. The sum of a node is up to date only
+ * if the sums of all its descendants are.
  */
 import { grown } from './grown.js';
 import { NodeState } from './opcodes.js';
@@ -35,7 +35,7 @@ export class HierarchicalShares {
   private firstChild = new Int32Array(0);
   private next = new Int32Array(0);
   private previous = new Int32Array(0);
-  /** The epoch of the sum; 0: out of date. */
+  /** The epoch in which the node's sum was computed; 0 if the sum was invalidated. */
   private fresh = new Float64Array(0);
   private blocked = new Uint8Array(0);
   private sums = new Float64Array(0);
@@ -85,7 +85,7 @@ export class HierarchicalShares {
     if (after >= 0) this.previous[after] = before;
   }
 
-  /** Invalidates the sum of a node; true if it was valid. */
+  /** Invalidates the sum of a node. Returns false if it had been invalidated already. */
   invalidate(node: number): boolean {
     if (this.fresh[node] === 0) return false;
     this.fresh[node] = 0;
@@ -97,7 +97,7 @@ export class HierarchicalShares {
     this.epoch++;
   }
 
-  /** Updates the set of exhausted kinds; true if it changed. */
+  /** Updates the set of exhausted kinds. Returns whether the set has changed. */
   updateSaturated(): boolean {
     const { kinds, allocation, totals } = this.tree;
     const known = this.tree.exists(ROLES);
@@ -130,7 +130,7 @@ export class HierarchicalShares {
     return share / weight[node]!;
   }
 
-  /** REQUIRES: the sum of an internal node is up to date. */
+  /** Whether the node cannot get more resources. REQUIRES: if the node is internal, its sum is up to date. */
   private isBlocked(node: number): boolean {
     const { kinds, allocation, state, unfairKinds } = this.tree;
     if (state[node] === NodeState.INTERNAL) return this.blocked[node] === 1;

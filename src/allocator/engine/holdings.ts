@@ -1,14 +1,19 @@
 /**
- * Holdings: for each agent, its clients and the value that each one holds there, oldest first. Twin of
- * native/core/holdings. The caller counts the references of the values.
+ * Holdings: for each agent, the clients that hold resources there, and the value that each one holds, oldest first.
+ * Twin of native/core/holdings.
+ *
+ * The table does not count references to the values; its caller does.
  */
 import { AgentLists } from './agent-lists.js';
 import { grown } from './grown.js';
 
-/** Stands for a framework that an agent has reported, and that is no client yet. An agent may have several. */
+/**
+ * Takes the place of the client in a holding of a framework that an agent has reported, but that is not a client yet.
+ * An agent may have several such holdings.
+ */
 export const UNCLAIMED = -1;
 
-/** The cells of a holding: client, value. */
+/** A holding has two integers: the client and the value. */
 const WIDTH = 2;
 const VALUE = 1;
 
@@ -17,12 +22,12 @@ export class HoldingTable {
   /** For each client, the number of agents on which it holds something. */
   private agentCounts = new Int32Array(0);
 
-  /** Makes room for the agents below `capacity`. */
+  /** Makes room for all agent ids below `capacity`. */
   reserve(capacity: number): void {
     this.lists.reserve(capacity);
   }
 
-  /** The number of holdings on an agent. Their places are below it. */
+  /** The number of holdings on an agent. A holding's place is its index among them. */
   count(agent: number): number {
     return this.lists.count(agent);
   }

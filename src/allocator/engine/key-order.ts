@@ -1,13 +1,15 @@
 /**
- * Sorts agents by random 32-bit keys; equal keys keep their order. Twin of native/core/key_order. Most stages end after
- * a few agents, so those with the lowest keys are sorted first, and the rest only if it is needed.
+ * Sorts agents by random 32-bit keys. Agents with equal keys keep their order. Twin of native/core/key_order.
+ *
+ * Most stages end after a few agents. So the agents with the lowest keys are sorted first, and the rest only if they
+ * are needed.
  */
 import { grown } from './grown.js';
 
 const RADIX_BITS = 11;
 const BUCKETS = 1 << RADIX_BITS;
 const PASSES = 3;
-/** Up to this number all agents are sorted at once; of more agents, about half this number. */
+/** Up to this many agents are all sorted at once. If there are more, the first sorted part has about half this many. */
 const FEW_AGENTS = 64;
 
 /** Pairs of key and agent. */
@@ -27,15 +29,15 @@ class Entries {
 }
 
 export class KeyOrder {
-  /** The current part in order, and all that comes after it. */
+  /** `sorted` has the part that `next` is reading. `rest` has the agents after that part, not yet sorted. */
   private sorted = new Entries();
   private rest = new Entries();
   private at = 0;
-  /** Keys below it belong to the first part. */
+  /** Agents with keys below this limit belong to the part that is sorted first. */
   private limit = 0;
   private counts: Uint32Array | null = null;
 
-  /** Empties the order, for at most `count` agents. */
+  /** Empties the order, and prepares it for at most `count` agents. */
   start(count: number): void {
     this.sorted.end = 0;
     this.rest.end = 0;
@@ -72,7 +74,7 @@ export class KeyOrder {
     pairs[at + 1] = agent;
   }
 
-  /** Sorts the rest by radix; it becomes the current part. */
+  /** Sorts the remaining agents with a radix sort, and makes them the part that `next` reads. */
   private sortRest(): void {
     const { end } = this.rest;
     this.sorted.reserve(end);

@@ -1,13 +1,19 @@
-/** Sorters that order siblings by the keys of custom sorters. `currentShare` remains the dominant share. No C++ twin. */
+/**
+ * Sorters that order siblings by the keys of custom sorters. `currentShare` still returns the dominant share. This
+ * class has no C++ twin.
+ */
 import type { EngineOptions, SortKeys } from './engine.js';
 import { ROLES } from './hierarchical-shares.js';
 import { KeyArguments } from './key-arguments.js';
 import { SorterForest } from './sorter-forest.js';
 
 export class KeyedForest extends SorterForest {
-  /** What a key has thrown. It has interrupted a sort, so the engine cannot go on. */
+  /** The error that a key function has thrown, if any. The error has interrupted a sort, so the engine is unusable. */
   failure: Error | null = null;
-  /** The priority of a framework arrives as its usage. It is compared first, since keys have no upper bound. */
+  /**
+   * The rank of each framework's priority, which the engine receives as the node's usage. The rank is compared before
+   * the key. Adding it to the key would not work, because keys have no upper bound.
+   */
   private readonly keyRank: number[] = [];
   private keyArguments: KeyArguments | null = null;
 
@@ -26,7 +32,7 @@ export class KeyedForest extends SorterForest {
   protected override rekey(node: number): void {
     super.rekey(node);
 
-    // The trees of frameworks are flat.
+    // Framework trees are flat, so a node deeper than 1 is always a role.
     const isRole = this.parent[node] === ROLES || this.depth[node]! > 1;
     const key = isRole ? this.keys.roles : this.keys.frameworks;
     while (this.keyRank.length <= node) this.keyRank.push(0);

@@ -4,9 +4,9 @@
  * Invariants between operations:
  *
  * 1. What is free on an agent is its total minus all its holdings. Shared lots stay free while they are held.
- * 2. The table of agents offers what is free, except what the caller withholds.
+ * 2. The agent table offers all that is free, except what the caller withholds.
  * 3. Sorters and quota count each holding of a client. No holding is empty, and its client exists.
- * 4. An agent is overcommitted if its total lacks a part of its holdings, as after it has shrunk.
+ * 4. An agent is overcommitted if its total does not contain all its holdings, for example after the agent has shrunk.
  */
 import { AgentSet } from './agent-set.js';
 import type { AgentTable } from './agent-table.js';
@@ -19,7 +19,7 @@ import type { SharedHolds } from './shared-holds.js';
 import type { SorterForest } from './sorter-forest.js';
 import { EMPTY, type ValueStore } from './values.js';
 
-/** What the caller withholds on an agent, and the part of it that is free. */
+/** `wanted` is what the caller wants to withhold on an agent. `kept` is the part of that which is free. */
 interface Withheld {
   readonly wanted: number;
   kept: number;
@@ -38,9 +38,9 @@ export class Ledger {
   readonly overcommitted = new AgentSet();
   private totals = new Int32Array(0);
   private readonly withheld = new Map<number, Withheld>();
-  /** The overcommitted agents on which resources were released. */
+  /** The overcommitted agents on which resources were released. `finishReleases` recomputes their free resources. */
   private readonly uncounted: number[] = [];
-  /** The scalars of the value that is being counted, and the part of them under quota. */
+  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
   private readonly amounts: Float64Array;
   private readonly governed: Float64Array;
 
@@ -49,7 +49,7 @@ export class Ledger {
     this.governed = new Float64Array(tables.roles.kinds);
   }
 
-  /** Makes room for all numbers that the table of agents has room for. */
+  /** Makes room for every agent id that the agent table has room for. */
   reserve(): void {
     const { agents, holdings } = this.tables;
     holdings.reserve(agents.capacity);
@@ -96,7 +96,7 @@ export class Ledger {
     let free = values.keep(this.totals[agent]!);
     this.overcommitted.delete(agent);
 
-    // One holding at a time: in the sum of several, a port that is held twice would count once.
+    // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
     for (let place = 0; place < holdings.count(agent); place++) {
       free = this.without(agent, free, holdings.value(agent, place));
     }
@@ -116,13 +116,16 @@ export class Ledger {
     this.setFree(agent, free);
   }
 
-  /** What is free on an agent, withheld or not. The caller gets a reference. */
+  /** Returns all free resources of an agent, including withheld ones. The caller gets a reference to the value. */
   free(agent: number): number {
     const { agents, values } = this.tables;
     return values.plus(agents.available(agent), this.withheldOn(agent)?.kept ?? EMPTY);
   }
 
-  /** Books a grant of a cycle, which counts all but its shared lots itself. REQUIRES: the agent offers the value. */
+  /**
+   * Moves the resources of a grant from the agent to the client. Only shared lots are counted in the sorters here; the
+   * cycle counts all other lots itself. REQUIRES: the agent offers the value.
+   */
   grant(client: number, agent: number, granted: number): void {
     const { agents, values } = this.tables;
     this.addToHolding(client, agent, granted);
@@ -133,13 +136,13 @@ export class Ledger {
     values.drop(taken);
   }
 
-  /** As `grant`, for all that the agent offers. REQUIRES: that has no shared lots. */
+  /** Like `grant`, for all resources that the agent offers. REQUIRES: the agent offers no shared lots. */
   grantAll(client: number, agent: number): void {
     this.addToHolding(client, agent, this.tables.agents.available(agent));
     this.tables.agents.takeAll(agent);
   }
 
-  /** Gives resources to a client outside of a cycle, and counts them with so many grants. */
+  /** Gives resources to a client outside of a cycle. The sorters count them as `grants` grants. */
   hold(client: number, agent: number, value: number, grants: number): void {
     if (value === EMPTY) return;
 
@@ -149,8 +152,8 @@ export class Ledger {
   }
 
   /**
-   * Frees resources that the caller has subtracted from a client's holding, and removes the holding if it is empty.
-   * REQUIRES: `finishReleases` follows when all that was subtracted is released.
+   * Frees resources that the caller has already subtracted from a client's holding, and removes the holding if it is
+   * empty. REQUIRES: the caller calls `finishReleases` once it has released all that it subtracted.
    */
   release(client: number, agent: number, released: number): void {
     const { holdings, values } = this.tables;
@@ -167,12 +170,15 @@ export class Ledger {
     values.drop(freed);
   }
 
-  /** What is released on an overcommitted agent may not be there any more, so it is counted anew. */
+  /**
+   * Recomputes the free resources of the overcommitted agents that had a release. The released resources cannot simply
+   * be added, because such an agent may no longer have them.
+   */
   finishReleases(): void {
     while (this.uncounted.length > 0) this.recount(this.uncounted.pop()!);
   }
 
-  /** Frees all that a client holds on an agent; false if that is nothing. */
+  /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
   releaseHolding(client: number, agent: number): boolean {
     const { holdings, values } = this.tables;
     const place = holdings.find(agent, client);
@@ -186,7 +192,10 @@ export class Ledger {
     return true;
   }
 
-  /** Counts `sign` times a value for a client in sorters and quota. Returns the flags that any of its lots has. */
+  /**
+   * Adds a value to the client's allocation in the sorters and in quota, or subtracts it if `sign` is -1. Returns the
+   * union of the flags of the value's lots.
+   */
   private count(client: number, agent: number, value: number, sign: number, grants: number): number {
     const { forest, roles, values } = this.tables;
     const role = roles.clientRole[client]!;
@@ -199,7 +208,10 @@ export class Ledger {
     return flags;
   }
 
-  /** Adds copies of a value's shared lots to a client and its role in the sorters; -1 removes them. */
+  /**
+   * Adds the copies of a value's shared lots to the sorter nodes of a client and its role, or removes them if `sign` is
+   * -1.
+   */
   private countShared(client: number, agent: number, value: number, sign: number): void {
     const { holds, roles, values } = this.tables;
     const { cells } = values;
@@ -223,7 +235,10 @@ export class Ledger {
     values.drop(before);
   }
 
-  /** Subtracts held resources from free ones, whose reference it takes. Notes if they do not suffice. */
+  /**
+   * Returns `free` minus `held`, and marks the agent as overcommitted if `free` does not contain `held`. Shared lots
+   * are not subtracted. Takes over the caller's reference to `free`.
+   */
   private without(agent: number, free: number, held: number): number {
     const { values } = this.tables;
     const taken = values.nonShared(held);
@@ -235,7 +250,10 @@ export class Ledger {
     return rest;
   }
 
-  /** Takes the reference of `free`. */
+  /**
+   * Sets the agent's free resources, and offers those that are not withheld. Takes over the caller's reference to
+   * `free`.
+   */
   private setFree(agent: number, free: number): void {
     const { agents, values } = this.tables;
     const withheld = this.withheldOn(agent);

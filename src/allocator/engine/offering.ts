@@ -12,7 +12,7 @@ import type { QuotaHeadroom } from './quota-headroom.js';
 import type { RoleTable } from './role-table.js';
 import type { ValueStore } from './values.js';
 
-/** The exclusive upper bound of the numbers of descriptors. */
+/** All descriptor numbers are below this bound. */
 const DESCRIPTORS = 1 << 24;
 
 export class Offering {
@@ -21,16 +21,16 @@ export class Offering {
   private readonly headroom: QuotaHeadroom;
   private readonly values: ValueStore;
   private readonly kinds: number;
-  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each one once. */
+  /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each shared lot only once. */
   readonly grantedShared = new Set<number>();
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   readonly plain: Float64Array;
   lots = new Float64Array(16);
-  /** Part of the offer that meets guarantees (stage 1). */
+  /** In stage 1, the part of the offer that counts towards the role's guarantee. */
   private readonly guaranteedPlain: Float64Array;
   private guaranteedLots = new Float64Array(16);
   private guaranteed = false;
-  /** After `settle`: all granted scalar amounts except shared lots. */
+  /** The scalar amounts of the grant, without shared lots. `settle` writes them. */
   readonly allocated: Float64Array;
   private usable = new Uint8Array(16);
   private readonly budget: Float64Array;
@@ -69,7 +69,9 @@ export class Offering {
     for (let l = 0; l < lots.length; l++) this.lots[l] = lots[l]!.amount;
   }
 
-  /** Stage 2: whether limits or headroom leave nothing for the role on an agent with plain resources only. */
+  /**
+   * For stage 2: whether the agent has only plain resources, and limits or headroom leave none of them for the role.
+   */
   isPointless(agent: number, role: number): boolean {
     if (this.agents.hasLots(agent)) return false;
     const top = this.roles.topRole[role]! * this.kinds;
@@ -82,7 +84,7 @@ export class Offering {
     return true;
   }
 
-  /** Finds which lots the role may use; false when nothing is left for the role. */
+  /** Finds the agent's lots that the role may use. Returns false if the agent has nothing left for the role. */
   beginRole(agent: number, role: number): boolean {
     if (this.agents.taken[agent] === 1) return false;
     const lots = this.agents.lots(agent);
@@ -100,7 +102,7 @@ export class Offering {
     return any;
   }
 
-  /** Selects the resources of the role that the client's capabilities cover. */
+  /** Sets the offer to the resources that the role may use and that the client's capabilities (`can`) allow. */
   private readable(agent: number, can: number): void {
     const lots = this.agents.lots(agent);
     const from = agent * this.kinds;
@@ -112,7 +114,10 @@ export class Offering {
     }
   }
 
-  /** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: each cut is recorded. */
+  /**
+   * Reduces the amounts that count for quota to the budget, and subtracts them from the budget. If `isHeadroom` is
+   * true, each reduction is recorded as caused by headroom.
+   */
   private cut(agentLots: readonly EngineLot[], plain: Float64Array, lots: Float64Array, isHeadroom = false): void {
     const { budget } = this;
     for (let k = 0; k < this.kinds; k++) {
@@ -148,8 +153,9 @@ export class Offering {
   }
 
   /**
-   * Stage 2: whether headroom leaves too little of the agent for any client: less than `least` (null: no limit), or than
-   * every minimum. REQUIRES: the agent has no indivisible lots, so no client can get more than this cut.
+   * For stage 2: whether headroom leaves too little of the agent for any client. Too little means less than `least`, if
+   * that is given, or less than every minimum.
+   * REQUIRES: the agent has no indivisible lots. Only then is this the most that a client can get.
    */
   isWithheld(agent: number, least: Float64Array | null): boolean {
     const { roles, sums } = this;
@@ -164,7 +170,7 @@ export class Offering {
     return true;
   }
 
-  /** Stage 2: shapes the client's offer; false if it is empty. */
+  /** Shapes the client's offer in stage 2. Returns false if the offer is empty. */
   shape(agent: number, role: number, can: number): boolean {
     const lots = this.agents.lots(agent);
     this.guaranteed = false;
@@ -179,8 +185,8 @@ export class Offering {
   }
 
   /**
-   * Stage 1: shapes an offer that makes progress on the role's guarantee, with the resources that go along; false
-   * without progress.
+   * Shapes the client's offer in stage 1: the resources that count towards the role's unmet guarantee, and the
+   * additional resources that are offered with them. Returns false if nothing counts towards the guarantee.
    */
   shapeGuarantee(agent: number, role: number, can: number): boolean {
     const lots = this.agents.lots(agent);
@@ -211,7 +217,9 @@ export class Offering {
     return true;
   }
 
-  /** Resources that go along with a guarantee stay within the role's limits and the surplus headroom. */
+  /**
+   * Cuts the resources that are offered in addition to a guarantee to the role's limits and to the surplus headroom.
+   */
   private cutAdditional(lots: readonly EngineLot[], role: number): void {
     const { budget } = this;
     if (this.roles.hasLimits[role] === 1) {
@@ -224,7 +232,10 @@ export class Offering {
     this.cutToHeadroom(lots);
   }
 
-  /** After a cut of the shaped offer: cuts what meets guarantees, too. False if a guarantee makes no progress. */
+  /**
+   * After the shaped offer was reduced, reduces the part that counts towards the guarantee to match. Returns false if
+   * the offer is for a guarantee and nothing of that part remains.
+   */
   trimGuarantee(agent: number): boolean {
     if (!this.guaranteed) return true;
     const { guaranteedPlain, guaranteedLots, plain, lots } = this;
@@ -259,7 +270,7 @@ export class Offering {
     for (let l = 0; l < lots.length; l++) this.sums[lots[l]!.kind]! += this.lots[l]!;
   }
 
-  /** Whether the shaped offer is all that the agent has left, without shared lots. */
+  /** Whether the shaped offer is all that the agent has left, and contains no shared lots. */
   isWhole(agent: number): boolean {
     for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
       if (this.plain[k]! !== this.agents.plain[i]!) return false;
@@ -271,7 +282,9 @@ export class Offering {
     return true;
   }
 
-  /** The shaped offer as a value; the caller gets its reference. Ranges and sets are whole. */
+  /**
+   * Returns the shaped offer as a value, and gives the caller a reference to it. Ranges and sets are included whole.
+   */
   toValue(agent: number): number {
     const { values } = this;
     const { cells } = values;
@@ -302,7 +315,10 @@ export class Offering {
     for (let l = 0; l < lots.length; l++) if ((lots[l]!.flags & LotFlag.SHARED) !== 0) this.lots[l] = 0;
   }
 
-  /** Counts the shaped offer in quota and guarantees, and writes `allocated`. The agent still has the resources. */
+  /**
+   * Counts the shaped offer in the role's quota consumption and guarantee, and writes `allocated`. It does not remove
+   * the resources from the agent.
+   */
   settle(agent: number, top: number): void {
     const { kinds, allocated, agents, roles } = this;
     for (let k = 0, c = top * kinds; k < kinds; k++, c++) {
@@ -326,7 +342,10 @@ export class Offering {
     }
   }
 
-  /** As `settle` for all that an agent has left, without a shaped offer. REQUIRES: stage 2, a uniform agent. */
+  /**
+   * Like `settle`, for all that the agent has left. No offer needs to be shaped first.
+   * REQUIRES: the cycle is in stage 2, and the agent is uniform.
+   */
   settleAll(agent: number, top: number): void {
     const { kinds, governed, agents, roles } = this;
     agents.sum(agent, this.allocated, governed);

@@ -1,9 +1,9 @@
 /**
- * Reads and checks the operands of operations (see `opcodes.ts`). Twin of native/core/operands.
+ * Reads and validates the operands of operations (see `opcodes.ts`). Twin of native/core/operands.
  *
- * Every operand is checked, so an invalid program cannot corrupt memory: it throws a RangeError with the operation and
- * its position. Numbers are finite and at most 2^63 in size, so that no sum of them becomes infinite or NaN; only
- * limits may be infinite.
+ * Every operand is validated, so an invalid program cannot corrupt memory. It causes a RangeError that names the
+ * operation and its position. Numbers must be finite and at most 2^63 in magnitude, so that no sum of them becomes
+ * infinite or NaN. Only limits may be infinite.
  */
 import type { Cycle } from './cycle.js';
 import { LotFlag } from './opcodes.js';
@@ -48,7 +48,7 @@ export class Operands {
     return this.at >= this.end;
   }
 
-  /** The code of the next operation. REQUIRES: not at the end. */
+  /** Reads the code of the next operation. REQUIRES: the program has not ended. */
   opcode(): number {
     this.opAt = this.at;
     return this.ops[this.at++]!;
@@ -81,7 +81,7 @@ export class Operands {
     return value;
   }
 
-  /** An integer in [low, high). */
+  /** Reads an integer in [low, high). */
   integer(low: number, high: number): number {
     const value = this.next();
     if (!(value >= low && value < high) || Math.floor(value) !== value) this.fail(`has a bad operand ${value}`);
@@ -92,22 +92,22 @@ export class Operands {
     return this.integer(0, MAX_ID);
   }
 
-  /** An id, or -1. */
+  /** Reads an id, or -1. */
   idOrNone(): number {
     return this.integer(-1, MAX_ID);
   }
 
-  /** The number of items that follow. */
+  /** Reads the number of items that follow. */
   count(): number {
     return this.integer(0, MAX_ID);
   }
 
-  /** A number of copies; negative removes copies. */
+  /** Reads a number of copies. A negative number removes copies. */
   copies(): number {
     return this.integer(-MAX_ID, MAX_ID);
   }
 
-  /** An id that may be new. Ids are dense: one far beyond the table is an error. */
+  /** Reads an id that may be new. Ids must be dense, so an id far beyond the table's capacity is an error. */
   freshId(capacity: number): number {
     return this.integer(0, Math.min(MAX_ID, 2 * capacity + FRESH_IDS));
   }
@@ -151,7 +151,7 @@ export class Operands {
     return this.checkedVector(MAX_NUMBER);
   }
 
-  /** As `vector`; Infinity stands for no limit. */
+  /** Like `vector`, but also accepts Infinity, which stands for no limit. */
   limits(): number {
     return this.checkedVector(Infinity);
   }
@@ -167,7 +167,7 @@ export class Operands {
     return start;
   }
 
-  /** Reads a value into the store. The caller gets its reference, and must drop it even if a later check fails. */
+  /** Reads a value into the store. The caller gets a reference, and must drop it even if a later check fails. */
   value(): number {
     const length = this.count();
     const begin = this.at;
@@ -178,7 +178,10 @@ export class Operands {
     return this.tables.values.make(this.ops, begin, end);
   }
 
-  /** Skips a valid lot of a value that ends at `end`. The order of lots is not checked: it cannot affect memory. */
+  /**
+   * Validates and skips one lot of a value that ends at `end`. The order of lots is not checked, because a wrong order
+   * cannot corrupt memory.
+   */
   private checkLot(end: number): void {
     const { list } = this.tables.values.descriptors;
     if (this.at + LOT_HEAD > end) this.fail('has a cut off lot');

@@ -1,4 +1,4 @@
-/** The numbers that a cycle or an operation hands to the caller. Twin of native/core/output. */
+/** The output buffer: the numbers that a cycle or an operation returns to the caller. Twin of native/core/output. */
 import { grown } from './grown.js';
 import type { ValueStore } from './values.js';
 

@@ -7,11 +7,11 @@
  * - `descriptor, -n`, then n numbers: the begin and the end of each range. The ranges are sorted, and neither overlap
  *   nor touch. A set consists of the ranges of its items' numbers.
  *
- * The functions take a lot by its position in an array. Those that compute a lot write it to `out` from `to` on, and
- * return its end. It is never longer than both operands together.
+ * The functions identify a lot by its index in an array. A function that computes a lot writes it into `out` from the
+ * index `to` on, and returns its end. The result is never longer than both operands together.
  */
 
-/** The numbers of a lot before its ranges. */
+/** Each lot starts with this many numbers. Its ranges, if it has any, follow them. */
 export const LOT_HEAD = 2;
 
 export function lotEnd(cells: Float64Array, lot: number): number {
@@ -32,7 +32,7 @@ export function copyLot(cells: Float64Array, lot: number, out: Float64Array, to:
   return next;
 }
 
-/** Whether lot `a` has all of lot `b`, which may be in another array. REQUIRES: they are of the same resource. */
+/** Whether lot `a` contains lot `b`, which may be in another array. REQUIRES: both lots are of the same resource. */
 export function containsLot(cells: Float64Array, a: number, others: Float64Array, b: number): boolean {
   if (cells[a + 1]! > 0) return cells[a + 1]! >= others[b + 1]!;
 
@@ -45,7 +45,7 @@ export function containsLot(cells: Float64Array, a: number, others: Float64Array
   return true;
 }
 
-/** Writes the sum. REQUIRES: the lots are of the same resource. */
+/** Writes the sum of two lots. REQUIRES: both lots are of the same resource. */
 export function addLots(cells: Float64Array, a: number, b: number, out: Float64Array, to: number): number {
   out[to] = cells[a]!;
   if (cells[a + 1]! < 0) return finishRanges(out, to, uniteRanges(cells, a, b, out, to + LOT_HEAD));
@@ -54,7 +54,7 @@ export function addLots(cells: Float64Array, a: number, b: number, out: Float64A
   return to + LOT_HEAD;
 }
 
-/** Writes what `a` has beyond `b`; nothing if that is empty. REQUIRES: the lots are of the same resource. */
+/** Writes `a` minus `b`, or nothing if the result is empty. REQUIRES: both lots are of the same resource. */
 export function subtractLots(cells: Float64Array, a: number, b: number, out: Float64Array, to: number): number {
   out[to] = cells[a]!;
   if (cells[a + 1]! < 0) return finishRanges(out, to, subtractRanges(cells, a, b, out, to + LOT_HEAD));
@@ -104,7 +104,7 @@ function subtractRanges(cells: Float64Array, a: number, b: number, out: Float64A
     const end = cells[i + 1]!;
     while (j < bEnd && cells[j + 1]! < begin) j += 2;
 
-    // A range of `b` that reaches beyond this one may cut the next one, too.
+    // `j` does not advance here, because a range of `b` may also overlap the next range of `a`.
     for (let cut = j; cut < bEnd && cells[cut]! <= end; cut += 2) {
       if (cells[cut]! > begin) {
         out[next++] = begin;

@@ -1,13 +1,15 @@
 /**
- * A random permutation of the numbers below a power of two, which is computed for single numbers in both directions.
- * Twin of native/core/permutation.h. Each round adds a key, multiplies by an odd number, and folds the upper half of
- * the bits into the lower half. Each of these steps can be undone.
+ * A random permutation of the numbers below a power of two. It is computed for one number at a time, in either
+ * direction, so it needs no table. Twin of native/core/permutation.h.
+ *
+ * Each round adds a key, multiplies by an odd number, and folds the upper half of the bits into the lower half. Each of
+ * these steps can be undone.
  */
 import { mix32 } from '../../base/mix32.js';
 
 const ROUNDS = 4;
 const FACTOR = 0x85ebca6b;
-/** The product of both factors is 1, modulo any power of two up to 2^32. */
+/** The inverse of `FACTOR`: their product is 1, modulo any power of two up to 2^32. */
 const INVERSE_FACTOR = 0xa5cb9243;
 
 export class Permutation {
@@ -21,7 +23,7 @@ export class Permutation {
     return this.mask + 1;
   }
 
-  /** Chooses the permutation of a salt, with at least `count` positions. */
+  /** Selects a permutation with at least `count` positions. The salt determines which one. */
   choose(count: number, salt: number): void {
     this.bits = 32 - Math.clz32(Math.max(count, 2) - 1);
     this.mask = (1 << this.bits) - 1;

@@ -1,23 +1,26 @@
 /**
- * Headroom during a cycle: the free resources required to meet all unmet guarantees, and the surplus above them. Twin
- * of native/core/quota_headroom.
+ * Quota headroom during a cycle: the free resources that are required to meet all unmet guarantees, and the surplus,
+ * which is what is free beyond them. Twin of native/core/quota_headroom.
  */
 import type { AgentTable } from './agent-table.js';
 import type { RoleTable } from './role-table.js';
 
 export class QuotaHeadroom {
-  /** Sum of unmet guarantees. */
+  /** The sum of all unmet guarantees, by kind. */
   readonly required: Float64Array;
-  /** Whether anything is required; if not, headroom has no effect. */
+  /** Whether any guarantee is unmet. If none is, headroom does not restrict offers. */
   requiredAny = false;
-  /** Number of times that headroom has reduced an offer since all agents were last opened, and the kinds it cut. */
+  /**
+   * How often headroom has reduced an offer since all agents were last opened. `isHeld` marks the kinds that it
+   * reduced.
+   */
   heldBack = 0;
   private readonly isHeld: Uint8Array;
   private readonly surplusAtEnd: Float64Array;
   private requiredAtEnd = false;
   /**
-   * Stage 2: kinds of which limits and headroom leave nothing to any role. Grants only reduce what is left, so this
-   * holds until the end of the cycle.
+   * Marks the spent kinds of stage 2: those of which limits and headroom leave nothing for any role. Grants only reduce
+   * what is left, so a kind stays spent until the end of the cycle.
    */
   private readonly isSpent: Uint8Array;
 
@@ -42,19 +45,19 @@ export class QuotaHeadroom {
     return surplus > 0 ? surplus : 0;
   }
 
-  /** Records that headroom has cut a kind of an offer. */
+  /** Records that headroom has reduced an offer's amount of this kind. */
   holdBack(kind: number): void {
     this.heldBack++;
     this.isHeld[kind] = 1;
   }
 
-  /** All agents are open again. */
+  /** Forgets which offers headroom has reduced. Call this when all agents have been opened again. */
   forgetHeld(): void {
     this.heldBack = 0;
     this.isHeld.fill(0);
   }
 
-  /** Records progress on a guarantee. */
+  /** Records that a grant has met this much of a guarantee. */
   meet(kind: number, amount: number): void {
     this.required[kind]! -= amount;
   }
@@ -64,7 +67,7 @@ export class QuotaHeadroom {
     for (const amount of this.required) if (amount > 0) this.requiredAny = true;
   }
 
-  /** Whether the agent has only plain resources, all of spent kinds. */
+  /** Whether the agent has only plain resources, and no role can get any more of their kinds. */
   isAllSpent(agent: number): boolean {
     const { agents, isSpent } = this;
     if (agents.hasLots(agent)) return false;
@@ -74,7 +77,7 @@ export class QuotaHeadroom {
     return true;
   }
 
-  /** Records that no role could get any of the agent's plain resources. */
+  /** Marks the kinds of the agent's plain resources as spent, because no role could get any of them. */
   noteSpent(agent: number): void {
     const { agents, isSpent } = this;
     for (let k = 0, i = agent * isSpent.length; k < isSpent.length; k++, i++) {
@@ -87,7 +90,7 @@ export class QuotaHeadroom {
     for (let k = 0; k < this.required.length; k++) this.surplusAtEnd[k] = this.surplus(k);
   }
 
-  /** Whether resources that were withheld might be offered now; call after `begin`. */
+  /** Whether resources that headroom has held back might be offered now. Call this after `begin`. */
   hasRelaxed(): boolean {
     if (this.heldBack === 0) return false;
     if (this.requiredAtEnd && !this.requiredAny) return true;

@@ -1,9 +1,10 @@
 /**
- * The agents on which some clients may still get a grant in a stage, judged by quota and constraints alone. Twin of
- * native/core/reach. Without it, a client at its limit would be tried on every agent of the cluster.
+ * The reach of some clients: the agents on which they may still get a grant in a stage, judged by quota and constraints
+ * alone. Without the reach, a client at its limit would be tried on every agent of the cluster. Twin of
+ * native/core/reach.
  *
- * The reach may contain agents without a grant, but never lacks one with a grant. Grants only reduce what quota leaves,
- * so it is valid until the end of the stage.
+ * The reach may contain agents on which no grant is possible, but never omits an agent on which one is. Grants only
+ * reduce what quota leaves, so the reach is valid until the end of the stage.
  */
 import { AgentSet } from './agent-set.js';
 import type { EngineRequest } from './demand.js';
@@ -11,12 +12,15 @@ import type { EngineTables } from './tables.js';
 
 export class Reach {
   isEverywhere = true;
-  /** The agents, unless the reach is everywhere. */
+  /** The agents in the reach. Ignored if `isEverywhere` is true. */
   readonly agents = new AgentSet();
   private hasSpecial = false;
-  /** The sets of excluded agents whose admitted agents were added. */
+  /** The constraints whose allowed agents have already been added. */
   private readonly constraints = new Set<number>();
-  /** The most of each kind that a uniform agent could offer to the current client, without and with headroom. */
+  /**
+   * For each kind, the most that a uniform agent could offer to the current client: within the role's limits, and
+   * within both the limits and the surplus headroom.
+   */
   private readonly withinLimits: Float64Array;
   private readonly withinSurplus: Float64Array;
 
@@ -45,7 +49,7 @@ export class Reach {
     for (const request of demands.of(client)) if (request.wanted > 0) this.addRequest(client, request);
   }
 
-  /** Whether the client takes a kind that is free somewhere, and of which its role has less than the guarantee. */
+  /** Whether the client needs a kind that is free somewhere, and of which its role has less than its guarantee. */
   private mayServeGuarantee(client: number): boolean {
     const { agents, demands, roles } = this.tables;
     for (let k = 0, i = roles.clientRole[client]! * roles.kinds; k < roles.kinds; k++, i++) {
@@ -70,7 +74,7 @@ export class Reach {
     }
   }
 
-  /** `request` is null for a client that states no demand. */
+  /** Adds the agents on which the request may get a grant. `request` is null for a client that states no demand. */
   private addRequest(client: number, request: EngineRequest | null): void {
     const { agents, headroom, roles } = this.tables;
     const { withinLimits, withinSurplus } = this;
@@ -80,11 +84,11 @@ export class Reach {
       return;
     }
 
-    // Quota does not cut reserved, revocable or shared resources.
+    // Quota does not restrict reserved, revocable or shared resources, so agents with these stay in the reach.
     if (!this.hasSpecial) this.agents.addAll(agents.special);
     this.hasSpecial = true;
 
-    // If only headroom is in the way, the skipped agents must be opened when the surplus grows.
+    // If only headroom prevents a grant, record that, so that the skipped agents are opened when the surplus grows.
     if (!this.isEnough(withinLimits, client, request)) return;
     for (let k = 0; k < roles.kinds; k++) if (withinSurplus[k]! < withinLimits[k]!) headroom.holdBack(k);
   }

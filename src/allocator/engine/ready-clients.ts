@@ -1,11 +1,12 @@
 /**
- * An index of the ready clients, so that a cycle reads no others. Twin of native/core/ready_clients. A client is ready
- * if it is active, its demand is not met, and its room or its overdraft allows a grant. A sorter node is ready if it
- * leads to a ready client.
+ * An index of the ready clients, so that a cycle need not read the other clients. Twin of native/core/ready_clients.
+ *
+ * A client is ready if it is active, its demand is not met, and its grant limit (its room) or its overdraft allows a
+ * grant. A sorter node is ready if it leads to a ready client.
  *
  * Invariants, which operations and grants keep by calling `updateClient` and `updateNode`:
  *   - a ready node is in its parent's order after a refresh;
- *   - a fresh client is ready and has room.
+ *   - a fresh client is ready, and has not reached its grant limit.
  */
 import type { DemandTable } from './demand.js';
 import { Groups, NO_GROUP } from './groups.js';
@@ -14,37 +15,39 @@ import { NodeState } from './opcodes.js';
 import type { RoleTable } from './role-table.js';
 import type { SorterForest } from './sorter-forest.js';
 
-/** Levels: ready in every cycle, only in those that allow overdrafts, or in none. */
+/**
+ * The level of a client or node says when it is ready: in every cycle, only in cycles that allow overdrafts, or never.
+ */
 const WITH_ROOM = 0;
 const WITH_OVERDRAFT = 1;
 const NOT_READY = 2;
 
-/** Keys of clients. */
+/** The keys by which clients are grouped: whether they state their demand. */
 const UNSTATED = 0;
 const STATED = 1;
 
 /** The only group of `freshClients`. */
 const FRESH = 0;
 
-/** Each key has a group for each of the two ready levels. */
+/** The group for a key and a level. Each key has one group for each of the two ready levels. */
 function groupFor(key: number, level: number): number {
   return level === NOT_READY ? NO_GROUP : 2 * key + level;
 }
 
 export class ReadyClients {
-  /** The clients and nodes that searches have read; a part of the counter `clientChecks`. */
+  /** The number of clients and nodes that searches have read. It is included in the counter `clientChecks`. */
   checks = 0;
   /** Whether any client is ready. */
   isAny = false;
-  /** The highest level that is ready in the next or the current cycle. */
+  /** Clients and nodes up to this level are ready in the current cycle, or in the next one if none is running. */
   private maxLevel = WITH_ROOM;
   /** The level of each client. */
   private levels = new Uint8Array(0);
-  /** By whether they state a demand, and by level. */
+  /** The ready clients, grouped by whether they state a demand, and by level. */
   private readonly clients = new Groups();
-  /** By parent and level. */
+  /** The ready sorter nodes, grouped by parent and level. */
   private readonly nodes = new Groups();
-  /** The clients with room, by top-level role. */
+  /** The ready clients that have not reached their grant limit, grouped by top-level role. */
   private readonly byTopRole = new Groups();
   private readonly freshClients = new Groups();
 
@@ -74,7 +77,7 @@ export class ReadyClients {
     return this.allowsOverdraft ? room + this.roles.clientOverdraft[client]! : room;
   }
 
-  /** Whether a walk may leave out a node. An engine that is not incremental leaves out none. */
+  /** Whether a walk over a sorter may skip the node because it is not ready. Only an incremental engine skips nodes. */
   maySkip(node: number): boolean {
     return !this.isReady(this.nodes.groupOf(node)) && this.forest.incremental;
   }
@@ -97,7 +100,7 @@ export class ReadyClients {
   }
 
   /**
-   * The first position from `from` on that a walk may not skip, or the end of the order.
+   * The position of the first child at or after `from` that a walk must not skip, or the end of the order.
    * REQUIRES: `order` is the result of the last `forest.children(parent)`.
    */
   next(parent: number, order: Int32Array, from: number): number {
@@ -106,14 +109,17 @@ export class ReadyClients {
   }
 
   /**
-   * Clients that may now accept agents that are closed: they became ready, their demand changed, or their role consumes
-   * less of its quota. They remain fresh until a complete cycle over all agents.
+   * The fresh clients: those that may now accept offers on closed agents. A client becomes fresh when it becomes ready,
+   * its demand changes, or its role consumes less of its quota. It stays fresh until a cycle over all agents completes.
    */
   get fresh(): readonly number[] {
     return this.freshClients.members(FRESH);
   }
 
-  /** Has no effect on a client that is not ready, or has no room: it becomes fresh when that changes. */
+  /**
+   * Marks a client as fresh, unless it is not ready or has reached its grant limit. Such a client becomes fresh as soon
+   * as that changes.
+   */
   makeFresh(client: number): void {
     if (this.levels[client] === WITH_ROOM) this.freshClients.move(client, FRESH);
   }
@@ -128,7 +134,10 @@ export class ReadyClients {
     this.freshClients.clear(FRESH);
   }
 
-  /** Call it after a change of the client's (-1: none) node, state, demand, room or overdraft. */
+  /**
+   * Updates the index after a change of the client's node, state, demand, grant limit or overdraft. Ignores the client
+   * -1.
+   */
   updateClient(client: number): void {
     if (client < 0) return;
 
@@ -149,7 +158,9 @@ export class ReadyClients {
     this.updateNode(roles.roleNode[role]!);
   }
 
-  /** Call it after a change of the node's (-1: none) state or owner, and after its removal. */
+  /**
+   * Updates the index after a change of the node's state or owner, and after the node's removal. Ignores the node -1.
+   */
   updateNode(changed: number): void {
     const { parent } = this.forest;
     for (let node = changed; node >= 0 && parent[node]! >= 0; node = parent[node]!) {
@@ -184,8 +195,9 @@ export class ReadyClients {
   }
 
   /**
-   * Finds the next ready child after the position `skipped`. It reads as many positions as there are ready children,
-   * and then compares the keys of these instead. So the smaller of the gap and their number bounds the cost.
+   * Returns the position of the next ready child after the position `skipped`. It first scans as many positions as
+   * there are ready children. If that finds none, it compares the keys of the ready children instead. So the cost is
+   * bounded both by the length of the gap and by the number of ready children.
    */
   private skip(parent: number, order: Int32Array, skipped: number): number {
     const { forest } = this;

@@ -1,10 +1,12 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of native/core/refusals.
  *
- * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. It blocks an offer
- * to one of these clients if its value contains the offer. It exists while it has a filter; the caller ends filters.
+ * A refusal has an agent, a value, and the filters of the clients that declined exactly that value. The refusal blocks
+ * an offer to one of these clients if its value contains the offer. It exists as long as it has a filter. The engine
+ * never ends a filter by itself; the caller does.
  *
- * The list of an agent has all that is needed to skip a refusal, so a search rarely reads anything else.
+ * The entries in an agent's list have all that is needed to rule out most refusals, so a search rarely reads anything
+ * else.
  */
 import { AgentLists } from './agent-lists.js';
 import { ClientSets } from './client-sets.js';
@@ -13,25 +15,27 @@ import type { ValueStore } from './values.js';
 
 const NONE = -1;
 
-/** The cells of an entry in an agent's list. It begins with the number of the refusal. */
+/** An entry in an agent's list has four integers. The first is the number of the refusal. */
 const WIDTH = 4;
 const VALUE = 1;
 const HASH = 2;
-/** The bit `client % 32` of each client that has ever had a filter in the refusal. */
+/**
+ * A bit mask for a quick test: the bit `client % 32` is set for each client that has ever had a filter in the refusal.
+ */
 const CLIENT_BITS = 3;
 
 export class RefusalTable {
   private readonly lists = new AgentLists(WIDTH);
   /** The agent of each refusal; -1 if the number is free. */
   private agents = new Int32Array(0);
-  /** The numbers that were ever used are below it. */
+  /** One more than the highest refusal number so far. */
   private size = 0;
   private readonly freeNumbers: number[] = [];
   private readonly clients = new ClientSets();
 
   constructor(private readonly values: ValueStore) {}
 
-  /** Makes room for the agents below `capacity`. */
+  /** Makes room for all agent ids below `capacity`. */
   reserve(capacity: number): void {
     this.lists.reserve(capacity);
   }
@@ -48,7 +52,7 @@ export class RefusalTable {
     return this.lists.find(this.agentOf(refusal), refusal);
   }
 
-  /** The number of refusals on an agent. Their places are below it. */
+  /** The number of refusals on an agent. A refusal's place is its index among them. */
   count(agent: number): number {
     return this.lists.count(agent);
   }
@@ -67,7 +71,9 @@ export class RefusalTable {
     return (cells[entry + CLIENT_BITS]! & (1 << client)) !== 0 && this.clients.has(cells[entry]!, client);
   }
 
-  /** Adds a filter of the client, and returns its refusal. */
+  /**
+   * Adds a filter for a value that the client has declined on the agent. Returns the number of the filter's refusal.
+   */
   addFilter(client: number, agent: number, value: number): number {
     const entry = this.entryFor(agent, value);
     const { cells } = this.lists;
@@ -76,7 +82,7 @@ export class RefusalTable {
     return cells[entry]!;
   }
 
-  /** Ends one filter of the client; false if it has none in this refusal. */
+  /** Ends one filter of the client. Returns false if the client has no filter in this refusal. */
   endFilter(refusal: number, client: number): boolean {
     if (!this.clients.has(refusal, client)) return false;
 
@@ -85,7 +91,7 @@ export class RefusalTable {
     return true;
   }
 
-  /** The entry of the agent's refusal with this value; a new one if there is none. */
+  /** Returns the entry of the agent's refusal with this value, and creates the refusal if there is none. */
   private entryFor(agent: number, value: number): number {
     const { lists, values } = this;
     const hash = values.hash(value);

@@ -1,25 +1,28 @@
 /**
  * Returns: resources that clients give back, such as declined offers and ended tasks. Twin of native/core/returns.
  *
- * The caller stages any number of them, which changes nothing else. `finish` then releases all of them or none. The
- * result is that of releasing one after the other.
+ * The caller first stages any number of returns, which does not change the ledger. `finish` then releases all of them
+ * or none. The result is the same as if they were released one after the other.
  */
 import { grown } from './grown.js';
 import { ReleaseVerdict } from './opcodes.js';
 import type { EngineTables } from './tables.js';
 import { EMPTY } from './values.js';
 
-/** The fields of a return. */
+/** Each staged return has this many integers in `fields`. */
 const FIELDS = 6;
 const CLIENT = 0;
 const AGENT = 1;
-/** The staged value that the client must hold. */
+/** The staged value that the client returns. The client must hold all of it. */
 const OFFERED = 2;
-/** What the uses leave of it, and what is therefore released. The return has a reference. */
+/**
+ * The part of the value that the client does not keep for tasks. Only this part is released. The return holds a
+ * reference to it.
+ */
 const UNUSED = 3;
 /** 1 if the client declines the unused part. */
 const IS_DECLINED = 4;
-/** During `finish`: the client's holding before this return. */
+/** The client's holding before this return was subtracted. It is set only during `finish`. */
 const HELD_BEFORE = 5;
 
 type ReturnTables = Pick<EngineTables, 'holdings' | 'ledger' | 'output' | 'refusals' | 'values'>;
@@ -30,12 +33,14 @@ export class Returns {
   private staged = new Int32Array(16);
   private fields = new Int32Array(16 * FIELDS);
   private useCount = 0;
-  /** The first use that did not fit; -1: none. */
+  /** The number of the first use that did not fit into its return; -1 if all fit. */
   private misfit = -1;
 
   constructor(private readonly tables: ReturnTables) {}
 
-  /** Takes the reference of the value. Returns and uses name it by its position among the staged values. */
+  /**
+   * Stages a value, and takes over the caller's reference to it. Returns and uses refer to the value by its position.
+   */
   stageValue(value: number): void {
     if (this.valueCount === this.staged.length) this.staged = grown(Int32Array, this.staged, 2 * this.valueCount);
     this.staged[this.valueCount++] = value;
@@ -53,7 +58,7 @@ export class Returns {
     fields[at + IS_DECLINED] = isDeclined;
   }
 
-  /** The client keeps a part of a staged return, for a task. */
+  /** Records that the client keeps a part of a staged return for a task. */
   stageUse(number: number, position: number): void {
     const { values } = this.tables;
     const unused = this.fields[number * FIELDS + UNUSED]!;
@@ -65,7 +70,10 @@ export class Returns {
     this.useCount++;
   }
 
-  /** Releases the staged returns if all are valid, unless `isCheck`. Writes the output of `Op.RELEASE`. */
+  /**
+   * Releases the staged returns if all are valid. With `isCheck`, it only validates them. Writes the output of
+   * `Op.RELEASE`.
+   */
   finish(isCheck: boolean): void {
     const { output } = this.tables;
     let valid = 0;
@@ -85,7 +93,10 @@ export class Returns {
     this.clear();
   }
 
-  /** Subtracts a return from its holding, and remembers the holding; false if the client does not hold it. */
+  /**
+   * Subtracts a return from the client's holding, and saves the old holding for `restore`. Returns false if the client
+   * does not hold the returned resources.
+   */
   private subtract(at: number): boolean {
     const { holdings, values } = this.tables;
     const { fields } = this;
@@ -96,7 +107,7 @@ export class Returns {
     const held = holdings.value(agent, place);
     const unused = fields[at + UNUSED]!;
     if (values.isSame(held, unused) && unused === fields[at + OFFERED]) {
-      // The holding's own value returns, since other agents and filters may share it.
+      // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
       fields[at + UNUSED] = values.keep(held);
       values.drop(unused);
     } else if (!values.contains(held, fields[at + OFFERED]!)) {
@@ -117,7 +128,10 @@ export class Returns {
     holdings.setValue(agent, place, this.fields[at + HELD_BEFORE]!);
   }
 
-  /** Completes a return after `subtract`. The result is the refusal of its filter; -1: none. */
+  /**
+   * Frees the resources of a return that `subtract` has processed. If the client declined them, it adds a filter and
+   * returns the filter's refusal; otherwise it returns -1.
+   */
   private release(at: number): number {
     const { ledger, refusals, values } = this.tables;
     const client = this.fields[at + CLIENT]!;

@@ -9,12 +9,12 @@
  */
 import { grown } from './grown.js';
 
-/** Alternatives of a minimum. One of them must be reached, with each of its amounts. */
+/** A minimum for offers, as a list of alternatives. An offer must reach every amount of at least one alternative. */
 export type Minimum = readonly (readonly { kind: number; amount: number }[])[];
 
 export class RoleTable {
   readonly kinds: number;
-  /** Leaf of the role in tree 0; -1: none. */
+  /** The role's leaf in the tree of roles; -1 if it has none. */
   roleNode = new Int32Array(0);
   frameworkRoot = new Int32Array(0);
   parentRole = new Int32Array(0);
@@ -27,7 +27,7 @@ export class RoleTable {
   limits = new Float64Array(0);
   consumed = new Float64Array(0);
   private roleOfNode = new Int32Array(0);
-  /** Roles with guarantees, in no particular order. */
+  /** The roles that have guarantees, in no particular order. */
   readonly guaranteed: number[] = [];
   limitedCount = 0;
   /** Top-level roles for which `relax` was called since `forgetRelaxed`. */
@@ -35,16 +35,16 @@ export class RoleTable {
   private isRelaxed = new Uint8Array(0);
 
   private clientKnown = new Uint8Array(0);
-  /** Leaf of the client below its role's framework root; -1 after its removal. */
+  /** The client's leaf in the framework tree of its role; -1 after the leaf's removal. */
   clientNode = new Int32Array(0);
   clientRole = new Int32Array(0);
   clientLacks = new Uint8Array(0);
   clientCan = new Uint8Array(0);
   clientMinimum = new Int32Array(0);
   clientConstraint = new Int32Array(0);
-  /** Remaining grants of the client; -1: unlimited. */
+  /** The grant limit: how many more grants the client may get; -1 means no limit. */
   clientRoom = new Int32Array(0);
-  /** Grants that the client may get without room, in cycles that allow it. */
+  /** How many grants the client may get beyond its grant limit, in cycles that allow overdrafts. */
   clientOverdraft = new Int32Array(0);
   /** Number of clients with a limit on grants. */
   boundedCount = 0;
@@ -78,7 +78,7 @@ export class RoleTable {
     return role >= 0 && role < this.known.length && this.known[role] === 1;
   }
 
-  /** Capacity for roles; their ids are below it. */
+  /** All role ids are below the capacity. */
   get capacity(): number {
     return this.known.length;
   }
@@ -87,22 +87,22 @@ export class RoleTable {
     return client >= 0 && client < this.clientNode.length && this.clientKnown[client] === 1;
   }
 
-  /** Capacity for clients; their ids are below it. */
+  /** All client ids are below this capacity. */
   get clientCapacity(): number {
     return this.clientNode.length;
   }
 
-  /** The role of a leaf of tree 0, or -1. */
+  /** The role that owns a leaf of the tree of roles, or -1. */
   roleAt(node: number): number {
     return node < this.roleOfNode.length ? this.roleOfNode[node]! : -1;
   }
 
-  /** The client of a leaf, or -1. */
+  /** The client that owns a leaf, or -1. */
   clientAt(node: number): number {
     return node < this.clientOfNode.length ? this.clientOfNode[node]! : -1;
   }
 
-  /** Assigns `node` (-1: none) to a role and removes it from its previous role. */
+  /** Assigns a node (-1 for none) to a role. A role that had the node before loses it. */
   private bindRole(role: number, node: number): void {
     const old = this.roleNode[role]!;
     if (old >= 0) this.roleOfNode[old] = -1;
@@ -151,7 +151,10 @@ export class RoleTable {
     this.treeSalt[role] = treeSalt;
   }
 
-  /** Adds `kinds` amounts from `at` on to the consumption of the role's top-level role. Returns whether that has a quota. */
+  /**
+   * Adds `kinds` amounts, from the index `at` on, to the consumption of the role's top-level role. Returns whether the
+   * top-level role has a quota.
+   */
   consume(role: number, vector: Float64Array, at: number): boolean {
     const top = this.topRole[role]!;
     const hasQuota = this.hasLimits[top] === 1 || this.hasGuarantees[top] === 1;
@@ -163,7 +166,7 @@ export class RoleTable {
     return hasQuota;
   }
 
-  /** The clients below the role's top-level role may accept more than in the last cycle. */
+  /** Records that the clients below the role's top-level role may accept more than in the last cycle. */
   relax(role: number): void {
     const top = this.topRole[role]!;
     if (this.isRelaxed[top] === 0) this.relaxed.push(top);
@@ -187,7 +190,7 @@ export class RoleTable {
     this.hasLimits[role] = 0;
   }
 
-  /** Reads `kinds` guarantees and `kinds` limits from `vector` at `at`. */
+  /** Sets the role's quota. From the index `at` on, `vector` has `kinds` guarantees, then `kinds` limits. */
   setQuota(role: number, vector: Float64Array, at: number): void {
     this.dropQuota(role);
     const { kinds } = this;
@@ -239,7 +242,10 @@ export class RoleTable {
     this.clientRoom[client] = room;
   }
 
-  /** Counts a grant. REQUIRES: the client is ready. */
+  /**
+   * Counts a grant against the client's grant limit, or against its overdraft once the limit is reached.
+   * REQUIRES: the client is ready.
+   */
   useRoom(client: number): void {
     if (this.clientRoom[client]! > 0) this.clientRoom[client]!--;
     else if (this.clientRoom[client] === 0) this.clientOverdraft[client]!--;
@@ -252,13 +258,15 @@ export class RoleTable {
     this.clientKnown[client] = 0;
   }
 
-  /** Whether resources reserved to `reserved` may go to `role`: to itself or to a descendant of it. */
+  /**
+   * Whether `role` may use resources that are reserved for the role `reserved`: it must be that role or a descendant.
+   */
   mayUse(role: number, reserved: number): boolean {
     for (let r = role; r >= 0; r = this.parentRole[r]!) if (r === reserved) return true;
     return false;
   }
 
-  /** Whether an offer reaches a minimum. `sums` has its total amount of each kind. */
+  /** Whether an offer reaches a minimum. `sums` has the offer's total amount of each kind. */
   reachesMinimum(minimum: number, sums: Float64Array, at = 0): boolean {
     const alternatives = this.minimums[minimum]!;
     if (alternatives.length === 0) return true;
@@ -275,7 +283,7 @@ export class RoleTable {
     return false;
   }
 
-  /** Writes the sum of all unmet guarantees into `out`; false if there are none. */
+  /** Writes the sum of all unmet guarantees into `out`. Returns false if all guarantees are met. */
   requiredHeadroom(out: Float64Array): boolean {
     out.fill(0);
     let any = false;
@@ -300,7 +308,7 @@ export class RoleTable {
   }
 }
 
-/** Extends a map from nodes to roles or clients to include `node`; -1: none. */
+/** Extends a map from nodes to roles or clients, so that it has an entry for `node`. New entries are -1. */
 function withRoom(map: Int32Array<ArrayBuffer>, node: number): Int32Array<ArrayBuffer> {
   return node < map.length ? map : grown(Int32Array, map, Math.max(16, node * 2)).fill(-1, map.length);
 }

@@ -11,7 +11,7 @@ interface Hold {
   copies: number;
 }
 
-/** The exclusive upper bound of ids. */
+/** All descriptor numbers are below this bound. */
 const DESCRIPTORS = 1 << 24;
 
 export class SharedHolds {
@@ -20,8 +20,8 @@ export class SharedHolds {
   constructor(private readonly forest: SorterForest) {}
 
   /**
-   * Adds copies (negative: removes them) to a leaf and its ancestors. The first copy adds the amount to a node, the
-   * last one removes it.
+   * Adds copies of a shared lot to a leaf and its ancestors; a negative number removes copies. A node's allocation
+   * includes the lot's amount once, as long as the node has any copy.
    */
   change(leaf: number, agent: number, descriptor: number, kind: number, amount: number, copies: number): void {
     const { forest } = this;
@@ -44,7 +44,10 @@ export class SharedHolds {
     if (holds.length === 0) this.byLot.delete(key);
   }
 
-  /** Copies the holdings of `from` to `to`: when a leaf becomes a parent, its virtual leaf gets its copies. */
+  /**
+   * Gives the node `to` the same copies as `from`. When a leaf becomes a parent, its virtual leaf gets its copies this
+   * way.
+   */
   copyNode(from: number, to: number): void {
     for (const holds of this.byLot.values()) {
       const hold = holds.find((h) => h.node === from);

@@ -23,7 +23,7 @@ export class Shuffle {
     this.weights = new WeightTree(weights);
   }
 
-  /** Starts again with all leaves. */
+  /** Restarts the shuffle with all leaves. */
   start(salt: number): void {
     if (this.drawn > 0) this.weights.reset();
     this.salt = salt;
@@ -35,7 +35,7 @@ export class Shuffle {
     const { nodes, drawn } = this;
     if (drawn === nodes.length) return -1;
     this.drawn++;
-    // One leaf needs no random number, and most roles have one framework.
+    // A single leaf needs no random number. This case is common, because most roles have one framework.
     return nodes[nodes.length === 1 ? 0 : this.weights.draw(uniform(this.salt, drawn))]!;
   }
 }
@@ -44,7 +44,7 @@ export class Shuffle {
 export class Shuffles {
   private readonly byRoot = new Map<number, Shuffle>();
 
-  /** Starts the shuffle of a root; ends the one of the same root in progress. */
+  /** Starts a shuffle of the root's leaves. This ends any shuffle of the same root that is in progress. */
   start(forest: SorterForest, root: number, salt: number): Shuffle {
     let shuffle = this.byRoot.get(root);
     if (shuffle?.version !== forest.structureVersion) {
@@ -64,7 +64,7 @@ function hasActiveLeaf(forest: SorterForest, node: number): boolean {
   return false;
 }
 
-/** Lists the active leaves below `parent`, whose weight is `relative`, with their weights. */
+/** Lists the active leaves below `parent` with their weights. `relative` is the parent's part of the total weight. */
 function collect(forest: SorterForest, parent: number, relative: number, nodes: number[], weights: number[]): void {
   const children = Array.from(forest.children(parent).subarray(0, forest.childCount(parent)));
   const active = children.filter((node) => hasActiveLeaf(forest, node));

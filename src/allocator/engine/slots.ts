@@ -2,7 +2,8 @@
  * Measures the tasks of competing clients and the free resources of agents in one unit, the slot. Twin of
  * native/core/slots.
  *
- * At first a slot holds any one task. `refine` makes slots smaller, so that a large task takes several.
+ * At first, a slot is large enough for any one task. `refine` then makes slots smaller, so that a large task takes
+ * several.
  */
 import { type EngineRequest, needOf, NOT_FOR_TASKS } from './demand.js';
 import { LotFlag } from './opcodes.js';
@@ -13,17 +14,23 @@ function greatestCommonDivisor(a: number, b: number): number {
 }
 
 export class Slots {
-  /** For each kind, the most that a task needs for one of its slots. */
+  /** The size of a slot: for each kind, the largest amount that any task needs per slot. */
   readonly size: Float64Array;
-  /** The slots of the largest task. */
+  /** The number of slots that the largest task takes. */
   mostPerTask = 1;
-  /** The agents that `countFree` has counted. */
+  /** The agents on which `countFree` has found free slots. */
   readonly countedAgents: number[] = [];
-  /** For each kind, the least that a task needs for one of its slots. */
+  /** For each kind, the smallest amount that any task needs per slot. */
   private readonly leastSize: Float64Array;
-  /** Whether `refine` has found that the two sizes differ. */
+  /**
+   * Whether the tasks need the kinds in different proportions, so that the largest and the smallest size of a slot
+   * differ. `refine` sets it.
+   */
   private hasShapes = false;
-  /** A task takes a slot for each `unit` that it needs of this kind; -1: each task takes one slot. */
+  /**
+   * The kind that defines the slots: a task takes one slot for each `unit` that it needs of this kind. If it is -1,
+   * each task takes one slot.
+   */
   private bottleneck = -1;
   private unit = 0;
   private competitors: readonly number[] = [];
@@ -46,7 +53,7 @@ export class Slots {
     this.measure();
   }
 
-  /** Counts the free slots that every competitor may use, until there are `enough`. */
+  /** Counts the free slots that every competitor may use. It stops when it has found `enough`. */
   countFree(enough: number): number {
     const { agents, excluded, roles } = this.tables;
     let lacks = 0;
@@ -70,7 +77,10 @@ export class Slots {
     return free;
   }
 
-  /** Sizes the slots by the scarcest kind. Returns the free slots of the `countedAgents` that need no mix. */
+  /**
+   * Resizes the slots by the scarcest kind. Returns the free slots of the `countedAgents`, without the agents for which
+   * `needsMix` is true.
+   */
   refine(): number {
     this.bottleneck = this.findBottleneck();
     this.unit = 0;
@@ -89,17 +99,20 @@ export class Slots {
     return this.bottleneck < 0 ? 1 : needOf(request, this.bottleneck) / this.unit;
   }
 
-  /** The free slots of an agent, including reserved ones. */
+  /** The number of free slots on an agent, including those in reserved resources. */
   on(agent: number): number {
     return this.fitting(agent, this.size, 0);
   }
 
-  /** The slots that the least demanding tasks could fill on an agent. */
+  /** The number of slots that the tasks with the smallest needs could fill on an agent. */
   atMostOn(agent: number): number {
     return this.fitting(agent, this.leastSize, 0);
   }
 
-  /** Whether the tasks of one request could exhaust a kind on the agent, and strand slots that others could fill. */
+  /**
+   * Whether the agent needs a mix of tasks: those of one request alone could use up a kind, and leave slots unused that
+   * other tasks could fill.
+   */
   needsMix(agent: number): boolean {
     return this.hasShapes && this.on(agent) < this.atMostOn(agent);
   }
@@ -121,7 +134,10 @@ export class Slots {
     }
   }
 
-  /** The scarcest scalar that all tasks need; -1 if there is none. The numbering of kinds never breaks a tie. */
+  /**
+   * The scarcest scalar kind that all tasks need; -1 if there is none. If two kinds are equally scarce and are needed
+   * in equal amounts, the result is also -1, so that it never depends on how kinds are numbered.
+   */
   private findBottleneck(): number {
     const { agents, forest } = this.tables;
     let bottleneck = -1;
@@ -151,7 +167,7 @@ export class Slots {
     return false;
   }
 
-  /** How often `size` fits on an agent, without the lots that have one of the `ignored` flags. */
+  /** How many times `size` fits on an agent. Lots that have one of the `ignored` flags do not count. */
   private fitting(agent: number, size: Float64Array, ignored: number): number {
     const { agents } = this.tables;
     let times = Infinity;

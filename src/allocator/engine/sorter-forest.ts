@@ -1,11 +1,12 @@
 /**
- * The sorters: a forest of nodes ordered by weighted dominant share. Tree 0 holds the roles, one more tree for each
- * role holds its frameworks. Twin of native/core/sorter_forest.
+ * The sorters: a forest of nodes ordered by weighted dominant share. Tree 0 holds the roles, and each role has another
+ * tree for its frameworks. Twin of native/core/sorter_forest.
  *
  * Siblings have a total order: by share, grants, label and node number. Each internal node keeps its active children in
  * an array ordered by the keys stored at the last refresh. A change only marks the child stale; the next refresh moves
  * the stale children (binary search by old key, then by new key), so a change costs O(log n) comparisons and one block
- * move. A walk in progress keeps its order. Keys are never NaN; only shares may be infinite.
+ * move. A walk over the children that is in progress still sees the old order. Keys are never NaN; only shares may be
+ * infinite.
  */
 import { grown } from './grown.js';
 import { HierarchicalShares, ROLES } from './hierarchical-shares.js';
@@ -21,13 +22,13 @@ const LONG_ORDER = 1024;
 /** More leaves than this are copied faster as a block than one by one. */
 const COPIED_AT_ONCE = 32;
 
-/** Maximum depth of a tree, since walks are recursive. */
+/** The maximum depth of a tree. It is limited because walks over a tree are recursive. */
 export const MAX_DEPTH = 1024;
 
-/** Up to so many children, a loop moves them faster than a call of `copyWithin`. */
+/** For up to this many children, a loop moves them faster than a call of `copyWithin`. */
 const SHORT_MOVE = 32;
 
-/** Moves a child to another position, and those between by one. */
+/** Moves a child to another position, and shifts the children in between by one. */
 function move(order: Int32Array, from: number, to: number): void {
   const node = order[from]!;
   const step = to > from ? 1 : -1;
@@ -42,12 +43,12 @@ export class SorterForest {
   readonly incremental: boolean;
   sorts = 0;
   parent = new Int32Array(0);
-  /** 0 for a root. */
+  /** The depth of a node; 0 for a root. */
   depth = new Int32Array(0);
   state = new Uint8Array(0);
   weight = new Float64Array(0);
   label = new Float64Array(0);
-  /** Past use, which is added to the dominant share. */
+  /** The node's past use, which is added to its dominant share. */
   usage = new Float64Array(0);
   share = new Float64Array(0);
   keyGrants = new Float64Array(0);
@@ -66,9 +67,9 @@ export class SorterForest {
   readonly totals: Float64Array;
   readonly unfairKinds: Uint8Array;
   private totalsVersion = 1;
-  /** Incremented when nodes, states, weights or labels change, which invalidates cached leaves of shuffles. */
+  /** Incremented when nodes, states, weights or labels change. Shuffles then collect their leaves again. */
   structureVersion = 0;
-  /** For the tree of roles, if it is ordered by H-DRF. */
+  /** Computes the shares in the tree of roles if that tree is ordered by H-DRF; otherwise null. */
   private readonly hierarchy: HierarchicalShares | null;
 
   constructor(kinds: number, incremental: boolean, hierarchical: boolean) {
@@ -79,7 +80,7 @@ export class SorterForest {
     this.unfairKinds = new Uint8Array(kinds);
   }
 
-  /** Capacity of the forest; ids are below it. */
+  /** All node ids are below the capacity. */
   get capacity(): number {
     return this.parent.length;
   }
@@ -203,7 +204,7 @@ export class SorterForest {
     if (this.parent[node]! >= 0) this.touch(node);
   }
 
-  /** Number of children of any state. */
+  /** The number of a node's children, whether active or not. */
   childrenOf(node: number): number {
     return this.childTotal[node]!;
   }
@@ -220,7 +221,9 @@ export class SorterForest {
     this.staleChildren[this.parent[node]!]!.push(node);
   }
 
-  /** Under H-DRF the share of a node depends on all its descendants. */
+  /**
+   * Invalidates the shares of the node's ancestors under H-DRF, where a node's share depends on all its descendants.
+   */
   private invalidateAncestors(node: number): void {
     if (this.hierarchy?.has(node) !== true) return;
     for (let above = this.parent[node]!; above >= 0 && this.hierarchy.invalidate(above); above = this.parent[above]!) {
@@ -249,12 +252,15 @@ export class SorterForest {
     if (this.parent[to]! >= 0) this.touch(to);
   }
 
-  /** Under H-DRF all shares change when a kind is exhausted. Not called during a walk, whose order must not change. */
+  /**
+   * Under H-DRF, invalidates all shares if the set of exhausted kinds has changed. It must not be called during a walk,
+   * whose order must not change.
+   */
   checkSaturation(): void {
     if (this.hierarchy?.updateSaturated() === true) this.totalsVersion++;
   }
 
-  /** The current weighted dominant share; `share` is updated by a refresh only. */
+  /** Computes the node's weighted dominant share. The stored `share` may differ, because only a refresh updates it. */
   currentShare(node: number): number {
     if (this.hierarchy?.has(node) === true) return this.hierarchy.share(node);
     const { kinds, totals, allocation, unfairKinds } = this;
@@ -275,7 +281,7 @@ export class SorterForest {
     this.keyLabel[node] = this.label[node]!;
   }
 
-  /** Whether `a` comes before `b`, by stored keys. */
+  /** Whether `a` comes before `b`, according to their stored keys. */
   before(a: number, b: number): boolean {
     const { share, keyGrants, keyLabel } = this;
     const order = compareSiblings(share[a]!, keyGrants[a]!, share[b]!, keyGrants[b]!);
@@ -296,7 +302,10 @@ export class SorterForest {
     return low;
   }
 
-  /** The position of an ordered child. Most changes are those of the first. */
+  /**
+   * The position of a child in its parent's order. The first position is tested first, because that child changes most
+   * often.
+   */
   placeOf(parent: number, node: number): number {
     const order = this.order[parent]!;
     return order[0] === node ? 0 : this.lowerBound(order, 1, this.orderLength[parent]!, node);
@@ -333,7 +342,7 @@ export class SorterForest {
       this.takeOut(parent, node);
       this.putIn(parent, node);
     } else if (from + 1 < length && this.before(order[from + 1]!, node)) {
-      // A node often becomes the last one: when equal frameworks are offered equal agents in turn.
+      // A node often moves to the last position, for example when equal frameworks are offered equal agents in turn.
       const isLast = this.before(order[length - 1]!, node);
       const to = isLast ? length - 1 : this.lowerBound(order, from + 1, length, node) - 1;
       move(order, from, to);
@@ -350,7 +359,8 @@ export class SorterForest {
     const totalsMoved = this.sortedAtTotals[parent] !== this.totalsVersion;
     if (!totalsMoved && stale.length === 0 && this.incremental) return;
     if (this.isOnlyChild(parent, stale)) {
-      // Most often the one role of a cluster after a grant. Its key may stay old: a second child causes a full sort.
+      // An only child needs no sorting; usually it is the single role of a cluster after a grant. Its key may stay out
+      // of date, because a second child causes a complete sort.
       this.sorts++;
       this.stale[stale.pop()!] = 0;
       this.sortedAtTotals[parent] = this.totalsVersion;
@@ -372,11 +382,11 @@ export class SorterForest {
         this.putIn(parent, node);
       }
     }
-    // Setting the length would release the storage of the array.
+    // Pop the entries, because setting the length to 0 would free the array's storage.
     while (stale.length > 0) stale.pop();
   }
 
-  /** Whether the only change of a family is the key of its only ordered child. */
+  /** Whether the parent has one ordered child, and nothing but that child's key has changed. */
   private isOnlyChild(parent: number, stale: readonly number[]): boolean {
     if (this.orderLength[parent] !== 1 || stale.length !== 1 || this.hierarchy !== null) return false;
     return this.ordered[stale[0]!] === 1 && this.state[stale[0]!] !== NodeState.INACTIVE;
@@ -409,7 +419,10 @@ export class SorterForest {
     mergeSort(order, length, this.inOrder);
   }
 
-  /** The refreshed active children of a parent; valid for `childCount(parent)` entries until the next refresh. */
+  /**
+   * Refreshes the parent's order, and returns its active children. The first `childCount(parent)` entries are valid,
+   * until the next refresh.
+   */
   children(parent: number): Int32Array {
     this.refresh(parent);
     return this.order[parent]!;

@@ -1,4 +1,4 @@
-/** The tables that hold the state of an engine. Their twin is in native/core/visit. */
+/** The tables that hold the state of an engine. Their twin is `EngineTables` in native/core/visit.h. */
 import type { AgentSet } from './agent-set.js';
 import type { AgentTable } from './agent-table.js';
 import type { DemandTable } from './demand.js';

@@ -1,39 +1,40 @@
 /**
  * Values: resources in flat memory, with their arithmetic. Twin of native/core/values.
  *
- * A value is a block with packed lots (packed-lots.ts), and is known by a number. It never changes, so equal agents,
- * their offers and their filters can share one. Values are reference-counted: the caller owns a returned value, and
- * must `drop` it or transfer it. Arguments are only borrowed.
+ * A value is a block of packed lots (packed-lots.ts), and is identified by a number. A value never changes, so equal
+ * agents, their offers and their filters can share one. Values are reference-counted: the caller owns a returned value,
+ * and must `drop` it or transfer it. Arguments are only borrowed.
  *
- * A small table remembers recent values by their hashes. A new value is usually one of them if there are few different
- * ones, as with equal tasks. So these stay in the cache, and are unpacked once for all their offers.
+ * A small table remembers recent values by their hashes. If there are few distinct values, as with equal tasks, a new
+ * value usually equals a recent one, which is then reused. Such values stay in the processor's cache, and are unpacked
+ * only once for all their offers.
  */
 import { BlockArena } from './block-arena.js';
 import type { DescriptorTable } from './descriptors.js';
 import { LotFlag, OUTSIDE_QUOTA } from './opcodes.js';
 import { addLots, containsLot, copyLot, lotEnd, subtractLots } from './packed-lots.js';
 
-/** The only value without lots. It needs no references. */
+/** The only value without lots. References to it need not be counted. */
 export const EMPTY = 0;
 
-/** The cells of a block before its lots. */
+/** Each block starts with this many cells. The value's lots follow them. */
 const HEAD = 4;
 const REFERENCES = 0;
-/** For the list of grants. */
+/** The cell for the mark, with which `GrantList` recognizes a value that it has already written. */
 const MARK = 1;
 const HASH = 2;
-/** Of the lots; 0 in a free block. */
+/** The cell for the length of the lots. It is 0 in a free block. */
 const LENGTH = 3;
 
 const RECENT_VALUES = 4096;
 
-/** A hash covers so many numbers: the usual scalars, and the first ranges. */
+/** A hash covers at most this many numbers, which is enough for the usual scalars and the first ranges. */
 const HASHED_NUMBERS = 16;
 
 const mixed = new Float64Array(1);
 const mixedWords = new Int32Array(mixed.buffer);
 
-/** REQUIRES: the count of the numbers is even, as in every list of lots. */
+/** Hashes a list of lots. REQUIRES: the list has an even length, as every valid list does. */
 function hashOf(numbers: Float64Array, begin: number, end: number): number {
   let sum = end - begin;
   for (let at = begin; at < end && at < begin + HASHED_NUMBERS; at += 2) {
@@ -49,21 +50,24 @@ export class ValueStore {
   /** The number of values that exist, besides `EMPTY`. */
   count = 0;
   private readonly arena = new BlockArena(Float64Array);
-  /** For each slot a hash, then a value that had it. The table has no references, so the value may be gone. */
+  /**
+   * Each slot has a hash, then a value that had this hash. The table holds no references, so the value may have been
+   * freed.
+   */
   private readonly recent = new Int32Array(2 * RECENT_VALUES);
-  /** Results are written here first, since their length is not known before. */
+  /** A scratch buffer. Results are written here first, because their length is not known in advance. */
   private draft = new Float64Array(64);
 
   constructor(readonly descriptors: DescriptorTable) {
     this.setMark(this.arena.take(HEAD), -1);
   }
 
-  /** The array with the lots of all values. It may move whenever a value is made. */
+  /** The array with the lots of all values. It may be replaced whenever a value is made. */
   get cells(): Float64Array {
     return this.arena.cells;
   }
 
-  /** The cells of all blocks, free or not. */
+  /** The number of cells in all blocks, including the free blocks. */
   get cellCount(): number {
     return this.arena.size;
   }
@@ -81,12 +85,12 @@ export class ValueStore {
     return this.cells[value + LENGTH]! | 0;
   }
 
-  /** Equal for values with the same numbers. */
+  /** The value's hash. Values with the same lots have the same hash. */
   hash(value: number): number {
     return this.cells[value + HASH]! | 0;
   }
 
-  /** What `setMark` has stored; -1 in a new value. */
+  /** The number that `setMark` has stored for the value; -1 for a new value. */
   mark(value: number): number {
     return this.cells[value + MARK]!;
   }
@@ -95,13 +99,13 @@ export class ValueStore {
     this.cells[value + MARK] = mark;
   }
 
-  /** An array with room for `length` numbers, to write the lots for `make`. */
+  /** Returns a scratch array for `length` numbers, into which the caller writes the lots for `make`. */
   draftFor(length: number): Float64Array {
     if (length > this.draft.length) this.draft = new Float64Array(2 * length);
     return this.draft;
   }
 
-  /** A value with the lots in `source`, from `begin` to before `end`. REQUIRES: `source` is not `cells`. */
+  /** Makes a value from the lots in `source[begin, end)`. REQUIRES: `source` is not `cells`, which may be replaced. */
   make(source: Float64Array, begin: number, end: number): number {
     if (begin === end) return EMPTY;
 
@@ -126,13 +130,13 @@ export class ValueStore {
     return value;
   }
 
-  /** Adds a reference. */
+  /** Adds a reference to the value. */
   keep(value: number): number {
     this.cells[value + REFERENCES]!++;
     return value;
   }
 
-  /** Removes a reference; the last one frees the value. */
+  /** Removes a reference, and frees the value if that was the last one. */
   drop(value: number): void {
     if (value === EMPTY || --this.cells[value + REFERENCES]! > 0) return;
 
@@ -141,7 +145,7 @@ export class ValueStore {
     this.count--;
   }
 
-  /** Whether two values can replace each other: they have the same numbers. */
+  /** Whether two values have exactly the same lots, so that one can replace the other. */
   isSame(a: number, b: number): boolean {
     return a === b || this.hasLots(a, this.cells, this.begin(b), this.end(b));
   }
@@ -167,7 +171,10 @@ export class ValueStore {
     return true;
   }
 
-  /** Of two variants of a resource it keeps the one that `Resources.plus` keeps: that of the longer list, or of `a`. */
+  /**
+   * The sum of two values. If they have different descriptors for the same resource, the sum uses the same one as
+   * `Resources.plus`: that of the value with more lots, or that of `a` if both have equally many.
+   */
   plus(a: number, b: number): number {
     if (a === EMPTY) return this.keep(b);
     if (b === EMPTY) return this.keep(a);
@@ -197,7 +204,7 @@ export class ValueStore {
     return count;
   }
 
-  /** What `a` has beyond `b`. Amounts stop at zero. */
+  /** Returns `a` minus `b`. An amount never drops below zero. */
   minus(a: number, b: number): number {
     if (a === b || a === EMPTY) return EMPTY;
     if (b === EMPTY) return this.keep(a);
@@ -239,8 +246,8 @@ export class ValueStore {
   }
 
   /**
-   * Writes `sign` times the scalars of a value by kind, without shared lots; and the part of them under quota. Returns
-   * the flags that any lot has.
+   * Writes two vectors by kind, multiplied by `sign`: the value's scalars without shared lots, and the part of them
+   * that counts for quota. Returns the union of the flags of the value's lots.
    */
   sum(value: number, sign: number, all: Float64Array, governed: Float64Array): number {
     for (let k = 0; k < all.length; k++) all[k] = governed[k] = 0;

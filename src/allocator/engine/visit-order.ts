@@ -1,10 +1,11 @@
 /**
  * The order in which a stage visits its candidates (docs/internals/allocator/cycle.md). Twin of
- * native/core/visit_order. Agents with GPUs are a second group, which follows the others.
+ * native/core/visit_order.
  *
- * The hashed order ascends by `mix32(ordinal ^ salt)`, so it must list the candidates. The permuted order ascends by
- * the position of the agent's rank in a permutation, so it can walk from position to position. If few of these have a
- * candidate, it lists the remaining candidates instead; the order is the same.
+ * Agents with GPUs are visited after all others. Within each of these two groups, one of two orders applies. The hashed
+ * order sorts agents by `mix32(ordinal ^ salt)`, so all candidates must be listed first. The permuted order sorts
+ * agents by the position of their rank in a permutation, so it can walk from position to position without a list. If
+ * few positions have a candidate, it lists the remaining candidates instead, which gives the same order.
  */
 import { mix32 } from '../../base/mix32.js';
 import { type AgentTable, GROUPS } from './agent-table.js';
@@ -12,15 +13,19 @@ import type { Candidates } from './candidates.js';
 import { KeyOrder } from './key-order.js';
 import { Permutation } from './permutation.js';
 
-/** A walk pays while about one in so many positions has a candidate. */
+/** A walk is faster than a list as long as about one position in this many has a candidate. */
 const SPARSE = 32;
 /**
- * The longer a list would take, the more positions a walk may waste: one for so many agents that the list would
- * consider, until the walk has found a candidate, and after that.
+ * The longer a list would take to make, the more positions a walk may try without finding a candidate. The walk gets
+ * one extra position for this many agents that the list would consider. The first number applies until the walk finds a
+ * candidate, the second after that.
  */
 const LISTED_PER_FIRST_TRY = 256;
 const LISTED_PER_TRY = 48;
-/** If a search of many agents has listed fewer than this, the cluster is nearly full, and later walks give up early. */
+/**
+ * If a search of many agents has found fewer candidates than this, the cluster is nearly full, so later walks give up
+ * early.
+ */
 const SHORT_LIST = 512;
 
 export class VisitOrder {
@@ -31,10 +36,12 @@ export class VisitOrder {
   private isWalking = false;
   private group = 0;
   private position = 0;
-  /** The number of positions that the walk may still try, and what the next candidate adds to it. */
+  /**
+   * `credit` is the number of positions that the walk may still try. Finding the next candidate adds `reward` to it.
+   */
   private credit = 0;
   private reward = 0;
-  /** Whether the last search of many agents had a short list. It affects only the time. */
+  /** Whether the last search of many agents found only a few candidates. This affects only the speed, not the order. */
   private wasFull = false;
 
   constructor(
@@ -76,7 +83,7 @@ export class VisitOrder {
     return -1;
   }
 
-  /** The next candidate of the group, or -1. */
+  /** Walks to the next candidate of the current group. Returns -1 if there is none. */
   private walk(): number {
     const { agents, candidates, group } = this;
     const { agentAt, size } = agents.ranks[group]!;
@@ -97,7 +104,7 @@ export class VisitOrder {
     return this.lists[group]!.next();
   }
 
-  /** Lists the candidates that the walk has not passed. */
+  /** Lists and sorts the candidates that the walk has not passed yet. */
   private listRest(): void {
     const { agents, candidates, lists, salt } = this;
     const count = candidates.list();

@@ -1,9 +1,9 @@
 /**
- * The visit of one agent in one stage: iterates over roles, then over the clients of each role, and grants. Twin of
- * native/core/visit.
+ * The visit of one agent in one stage. It walks over the roles, then over the clients of each role, and makes grants.
+ * Twin of native/core/visit.
  *
- * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order. If clients with stated demand compete for the agent, a dry run first divides it among them.
+ * Each walk keeps the order that it started with: a grant only marks sorter nodes as stale, and the next walk refreshes
+ * the order. If clients with stated demand compete for the agent, a dry run first divides the agent among them.
  */
 import { drawSalt } from '../../base/mix32.js';
 import { Contention } from './contention.js';
@@ -17,10 +17,13 @@ import { type Shuffle, Shuffles } from './shuffle.js';
 import type { EngineTables } from './tables.js';
 import { EMPTY } from './values.js';
 
-/** Creates the visits of an engine; explaining-visit.ts creates those for explanations. */
+/** Creates the `Visit` of an engine. Explanations use it to substitute the class in explaining-visit.ts. */
 export type VisitMaker = (tables: EngineTables, options: EngineOptions, counters: EngineCounters) => Visit;
 
-/** Asking the fresh clients pays if they are at most this share of all. */
+/**
+ * On a closed agent, the fresh clients are tested before the walk only if they are at most this fraction of all
+ * clients.
+ */
 const FEW_FRESH = 1 / 4;
 
 export class Visit {
@@ -29,25 +32,29 @@ export class Visit {
   private salt = 0;
   protected agent = 0;
   private anythingLeft = false;
-  /** Whether all ready clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  /** Whether all ready clients state their demand. If so, each of their tasks needs at least `leastNeeded`. */
   isAllStated = false;
   readonly leastNeeded: Float64Array;
   /**
-   * Incremented whenever the remaining resources of the visited agent change. Cached verdicts are valid if they equal
-   * it; negative ones mean no. Used by the fast path.
+   * A version number that is incremented whenever the remaining resources of the visited agent change. The fast path
+   * caches the result of a test as this number for true, and as its negative for false. Any other number is out of
+   * date.
    */
   private remainder = 0;
   private readonly coverVerdicts: number[] = [];
   private readonly minimumVerdicts: number[] = [];
   protected readonly offering: Offering;
   /**
-   * Stage 1: 1 for the leaves of roles whose guarantees may be unmet, and for the nodes above them. Others are skipped:
-   * guarantees that are met remain so during a cycle.
+   * For stage 1: marks the leaves of roles whose guarantees may be unmet, and their ancestors. The stage skips all
+   * other nodes, because a guarantee that is met stays met during a cycle.
    */
   private unmetNodes = new Uint8Array(0);
-  /** Whether the clients of a role were considered in this visit. */
+  /** Whether this visit has walked over the clients of any role. */
   private isAnyRoleWalked = false;
-  /** Whether the last walk of this stage has granted something. The next one is then likely to, and is not checked. */
+  /**
+   * Whether the last walk of this stage has made a grant. If so, the next walk is likely to make one too, and the test
+   * of `isInVain` is skipped.
+   */
   private hasGranted = false;
   private readonly shuffles = new Shuffles();
   readonly taskCut: TaskCut;
@@ -71,7 +78,7 @@ export class Visit {
     if (this.offering.grantedShared.size > 0) this.offering.grantedShared.clear();
   }
 
-  /** False if the stage has no role to serve. */
+  /** Starts a stage. Returns false if the stage has no role to serve. */
   beginStage(run: number, stage: number, salt: number): boolean {
     this.run = run;
     this.stage = stage;
@@ -81,7 +88,7 @@ export class Visit {
     return stage === 2 || this.findUnmetNodes();
   }
 
-  /** Returns whether an active role with an unmet guarantee waits. */
+  /** Marks the nodes of the waiting roles that have an unmet guarantee. Returns whether there is such a role. */
   private findUnmetNodes(): boolean {
     const { forest, ready, roles } = this.tables;
     if (this.unmetNodes.length < forest.capacity) this.unmetNodes = new Uint8Array(forest.capacity);
@@ -98,13 +105,16 @@ export class Visit {
     return any;
   }
 
-  /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
+  /**
+   * Whether the agent has resources that some client may want. A full agent often has some memory left, into which no
+   * task fits; this test then avoids trying every client.
+   */
   isWanted(agent: number): boolean {
     const { agents } = this.tables;
     return agents.hasAnything(agent) && (!this.isAllStated || agents.hasAtLeast(agent, this.leastNeeded));
   }
 
-  /** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
+  /** Whether the agent's remaining resources are wanted, and reach the minimum of at least one client. */
   private isWorthOffering(): boolean {
     if (!this.isWanted(this.agent)) return false;
     if (!this.options.incremental) return true;
@@ -114,7 +124,9 @@ export class Visit {
     return false;
   }
 
-  /** Visits one agent; grants go to the grant list. `isClosed`: only fresh clients can get something. */
+  /**
+   * Visits one agent, and adds its grants to the grant list. If `isClosed` is true, only fresh clients can get a grant.
+   */
   visit(agent: number, isClosed: boolean): void {
     const { agents, forest, headroom } = this.tables;
     this.agent = agent;
@@ -145,7 +157,7 @@ export class Visit {
     else this.walkRoles(0);
   }
 
-  /** The dry run of a division: first the allowances, then single tasks. */
+  /** Divides the agent in a dry run, which books first the allowances, then single tasks. */
   private divide(): void {
     const { division } = this;
     division.begin();
@@ -157,7 +169,7 @@ export class Visit {
     if (division.steps > 0) division.rollBack();
   }
 
-  /** Each walk books a step for the first client that can use one, and ends there. */
+  /** Repeats the walk until no more steps fit. Each walk books one step, for the first client that can take one. */
   private bookSteps(usesAllowances: boolean): void {
     const { division, salt } = this;
     division.admitAll();
@@ -171,12 +183,16 @@ export class Visit {
     this.salt = salt;
   }
 
-  /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
+  /**
+   * Books the client's next step of a division, and ends the walk. Returns false if no step fits.
+   * REQUIRES: `beginRole` was called.
+   */
   private takesStep(role: number, client: number): boolean {
     const { division } = this;
     if (client < 0 || division.isDropped(client) || !this.tables.demands.isDivisible(client)) return false;
 
-    // The minimum and the filters concern the whole offer, which is at least as large as its first step.
+    // Only the client's first step is tested against its minimum and its filters. These apply to the whole offer, which
+    // is at least as large as the first step.
     const fits = division.hasPortion(client)
       ? this.shape(role, client, this.stage) && this.fitsDemand(client)
       : this.isEligible(client) && this.shapeFor(role, client, this.stage);
@@ -190,7 +206,10 @@ export class Visit {
     return true;
   }
 
-  /** Books a step of a matching, if one fits. `isFirst`: the client has no earlier one on the agent. */
+  /**
+   * Books a step of a matching, and returns whether one fits. `isFirst` is true for the client's first step on the
+   * agent.
+   */
   booksStep(agent: number, client: number, request: EngineRequest | null, isFirst: boolean): boolean {
     const role = this.tables.roles.clientRole[client]!;
     this.agent = agent;
@@ -205,7 +224,10 @@ export class Visit {
     return fits;
   }
 
-  /** Grants the portions of the client's requests on the agent; if its demand is not divisible, all that it takes. */
+  /**
+   * Grants the portions of the client's requests on the agent. A client whose demand is not divisible gets all that it
+   * can take.
+   */
   grantPortions(agent: number, client: number): void {
     this.agent = agent;
     this.cutMode = 'portion';
@@ -214,7 +236,7 @@ export class Visit {
     this.cutMode = 'all';
   }
 
-  /** Whether a walk over all roles is known to grant nothing. */
+  /** Whether a quick test shows that a walk over all roles would grant nothing. */
   private isInVain(isClosed: boolean): boolean {
     if (this.hasGranted || !this.options.incremental) return false;
 
@@ -228,7 +250,7 @@ export class Visit {
     return true;
   }
 
-  /** Whether the client would get a grant on the visited agent if it were the first in this stage. */
+  /** Whether the client would get a grant on the visited agent if it came first in this stage's order. */
   wouldTake(client: number, stage: number): boolean {
     const { roles } = this.tables;
     const role = roles.clientRole[client]!;
@@ -272,8 +294,8 @@ export class Visit {
   }
 
   /**
-   * The fast path: every client could be offered the same. The first eligible one gets everything, or the part that it
-   * has stated.
+   * The fast path, for an agent that would make the same offer to every client. The first eligible client gets all
+   * resources, or the part that its stated demand needs.
    */
   private walkClientsForWhole(role: number): void {
     this.isAnyRoleWalked = true;
@@ -297,7 +319,10 @@ export class Visit {
     }
   }
 
-  /** Offers all that is left to the client, or the part for its demand; returns whether nothing is left then. */
+  /**
+   * Offers the client all that is left on the agent, or the part that its stated demand needs. Returns true if nothing
+   * is left afterwards.
+   */
   protected takesWhole(client: number): boolean {
     if (client < 0 || !this.isEligible(client)) return false;
     const { roles, demands } = this.tables;
@@ -377,7 +402,7 @@ export class Visit {
     }
   }
 
-  /** Makes an offer to the client; false when nothing is left for the role. */
+  /** Tries to make an offer to the client. Returns false if the walk over the role's clients should end. */
   protected offerTo(role: number, client: number): boolean {
     if (this.cutMode === 'step') return !this.takesStep(role, client);
     if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client, this.stage)) return true;
@@ -394,21 +419,27 @@ export class Visit {
     return ready.has(client);
   }
 
-  /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
+  /**
+   * Shapes the offer for a client, and tests it against the client's minimum, demand and filters. Returns false if the
+   * client gets no offer. REQUIRES: `beginRole` was called.
+   */
   private shapeFor(role: number, client: number, stage: number): boolean {
     const minimum = this.tables.roles.clientMinimum[client]!;
     if (!this.shape(role, client, stage) || !this.offering.reachesMinimum(this.agent, minimum)) return false;
     return this.fitsDemand(client) && !this.isRefused(client);
   }
 
-  /** Shapes all that quota and the client's capabilities allow; false if that is nothing. REQUIRES: `beginRole`. */
+  /**
+   * Shapes the largest offer that quota and the client's capabilities allow. Returns false if that offer is empty.
+   * REQUIRES: `beginRole` was called.
+   */
   protected shape(role: number, client: number, stage: number): boolean {
     const { agent, offering } = this;
     const can = this.tables.roles.clientCan[client]!;
     return stage === 1 ? offering.shapeGuarantee(agent, role, can) : offering.shape(agent, role, can);
   }
 
-  /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
+  /** Cuts the shaped offer to the client's demand, if it states one. Returns false if nothing of the offer is left. */
   protected fitsDemand(client: number): boolean {
     const { agents, demands } = this.tables;
     this.taskCut.count = 0;
@@ -417,7 +448,8 @@ export class Visit {
     const requests = demands.of(client);
     const mode = demands.isDivisible(client) ? this.cutMode : 'all';
     if (!this.taskCut.cut(agent, agents.lots(agent), offering.plain, offering.lots, requests, mode)) return false;
-    // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
+    // Keep the agent open even if no grant follows. Once some of the client's tasks are placed elsewhere, the client
+    // may take other tasks here.
     if (demands.isMixed(client)) agents.grantedRun[agent] = this.run;
     return offering.trimGuarantee(agent);
   }
@@ -444,7 +476,7 @@ export class Visit {
     return this.tables.excluded[constraint]?.has(this.agent) === true;
   }
 
-  /** Counts a grant in the client's window and demand. */
+  /** Counts a grant against the client's grant limit and demand. */
   private useUp(client: number): void {
     const { demands, ready, roles } = this.tables;
     roles.useRoom(client);
@@ -458,7 +490,7 @@ export class Visit {
     if (roles.clientRoom[client] === 0 || !demands.isWaiting(client)) ready.updateClient(client);
   }
 
-  /** Counts a grant of `offering.allocated` in both sorters, and in the client's window and demand. */
+  /** Counts a grant of `offering.allocated` in both sorters, and against the client's grant limit and demand. */
   private count(client: number): void {
     const { forest, roles, agents } = this.tables;
     const { allocated } = this.offering;

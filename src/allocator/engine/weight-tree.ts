@@ -1,20 +1,20 @@
 /**
  * Draws weighted items without replacement, in logarithmic time. Twin of native/core/weight_tree.
  *
- * The specified result (docs/internals/allocator/sorters.md) is that of `walk`: it sums the remaining weights from
- * left to right, and subtracts them from a part of the sum until that is negative. `search` descends a binary tree of
- * sums, whose rounding errors differ. Together the errors of both are below 4 n 2^-53 of the sum. So `search` decides
- * only if the position is further than twice that from both ends of the item; otherwise, about once in 10^8 draws,
- * `walk` does.
+ * The specified result (docs/internals/allocator/sorters.md) is that of `walk`: it sums the remaining weights from left
+ * to right, takes a random fraction of that sum, and subtracts the weights from it until it is negative. `search` is
+ * faster, because it descends a binary tree of sums, but its rounding errors differ. For n items, the errors of both
+ * together are below 4 n 2^-53 of the sum. So the result of `search` is used only if the position is more than twice
+ * that far from both ends of the item. Otherwise, about once in 10^8 draws, `walk` decides.
  */
 
-/** Up to this number of items `walk` is as fast. */
+/** For up to this many items, `walk` is as fast as `search`, so no tree is built. */
 const SMALL = 16;
 
-/** Twice the errors of both algorithms for one item, relative to the sum. */
+/** Twice the combined rounding error of `walk` and `search`, per item and relative to the sum. */
 const MARGIN = 2 ** -50;
 
-/** Below this sum, products lose precision. */
+/** Below this sum, floating-point products lose precision, so `walk` is used. */
 const MIN_SUM = 2 ** -900;
 
 export class WeightTree {
@@ -37,7 +37,10 @@ export class WeightTree {
     for (let node = width - 1; node > 0; node--) sums[node] = sums[2 * node]! + sums[2 * node + 1]!;
   }
 
-  /** Draws the item at a position from 0 to 1 in the remaining weight; -1 if none is left. */
+  /**
+   * Draws the item at `position`, which is a fraction from 0 to 1 of the remaining weight. Returns -1 if no item is
+   * left.
+   */
   draw(position: number): number {
     if (this.drawn.length === this.weights.length) return -1;
     let item = this.width > 0 ? this.search(position) : -1;
@@ -66,7 +69,9 @@ export class WeightTree {
     for (node >>= 1; node > 0; node >>= 1) sums[node] = sums[2 * node]! + sums[2 * node + 1]!;
   }
 
-  /** The item at the position, or -1 if it is too close to another one. */
+  /**
+   * The item at the position, or -1 if the position is so close to another item that rounding could change the result.
+   */
   private search(position: number): number {
     const { sums, width } = this;
     const sum = sums[1]!;
