@@ -66,7 +66,7 @@ function enginesAnswer(cases: readonly CaseFigures[]): string | null {
   const ofKind = (kind: Gain['kind']): Gain[] => gains.filter((gain) => gain.kind === kind);
   const ratios = ofKind('less').map(({ ratio }) => ratio);
   const range = [...new Set([Math.min(...ratios), Math.max(...ratios)].map(factorText))].join(' to ');
-  const all = `${counted(gains.length, 'case')} with both engines`;
+  const all = counted(gains.length, 'compared case');
   if (ratios.length === gains.length)
     return `C++ is ${range} times as fast as TypeScript in ${gains.length === 1 ? 'the' : 'all'} ${all}.`;
 

@@ -126,7 +126,10 @@ function summaryChart(cases: readonly CaseFigures[]): BarChart | undefined {
     const size = Object.entries(run!.size).filter(([name, value]) =>
       cases.some(({ runs }) => runs[0]!.size[name] !== value),
     );
-    const label = isOneProblem && size.length > 0 ? sizeText(Object.fromEntries(size)) : `${problem.name} ${run!.case}`;
+    const parts = size.map(([name, value]) =>
+      typeof value === 'number' ? sizeText({ [name]: value }) : `${name}: ${value}`,
+    );
+    const label = isOneProblem && size.length > 0 ? parts.join(', ') : `${problem.name} ${run!.case}`;
     return { label, row: mainRows[0]! };
   });
   return gainsChart(compared[0]!, steps);

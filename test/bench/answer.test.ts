@@ -31,7 +31,7 @@ test('several cases get one answer, which counts those without a clear differenc
   const record = recordOf(runs);
   assert.equal(
     overallAnswer(casesIn(record, [toy]), record, false),
-    'C++ is 2 to 4 times as fast as TypeScript in 2 of 3 cases with both engines. In 1, the samples are too few to tell.',
+    'C++ is 2 to 4 times as fast as TypeScript in 2 of 3 compared cases. In 1, the samples are too few to tell.',
   );
 });
 

@@ -75,7 +75,7 @@ function highestRateAnswer(result: LoadResult, limit: string): string {
   const delay = p99 === undefined ? '' : `, with a p99 delay of ${valueText(p99, 'ms')}`;
   const found = `${rateText(heldRate(result)!)} on ${agentsText(result)}${delay}`;
   return failed === null
-    ? `The master held ${found}. No higher rate has failed.`
+    ? `The master held ${found}. The search ended before it found a limit.`
     : `The master held up to ${found}.${above}`;
 }
 

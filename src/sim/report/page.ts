@@ -43,6 +43,11 @@ function sectionOf(section: Section): string {
   );
 }
 
+/** A line must not break between a number and its unit. */
+function withUnitsAttached(text: string): string {
+  return text.replace(/(?<=\d) (?=(?:[nµm]?s|min|h|[kMG]B|%)(?![a-z]))/g, '\u00a0');
+}
+
 /** The complete file. */
 export function reportPage({ title, answer, chart, sections }: Report): string {
   const links = sections.map((section) => {
@@ -52,7 +57,7 @@ export function reportPage({ title, answer, chart, sections }: Report): string {
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>${escaped(title)}</title><style>${STYLE}</style></head><body>
 <header><h1>${escaped(title)}</h1>
-<p class="answer">${escaped(answer)}</p>
+<p class="answer">${escaped(withUnitsAttached(answer))}</p>
 ${chart === undefined ? '' : partOf(chart)}</header>
 ${sections.length < MIN_SECTIONS_FOR_NAVIGATION ? '' : `<nav>${links.join(' · ')}</nav>`}
 <main>${sections.map(sectionOf).join('\n')}</main>
