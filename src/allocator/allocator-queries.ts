@@ -41,7 +41,7 @@ export abstract class AllocatorQueries {
     return this.state.program.engine.name;
   }
 
-  /** Whether nothing is offered until `resume`, or until enough agents are back after a failover. */
+  /** Whether allocation is paused: until `resume`, or until enough agents have reregistered after a failover. */
   get isPaused(): boolean {
     return this.state.paused;
   }
@@ -58,8 +58,8 @@ export abstract class AllocatorQueries {
   }
 
   /**
-   * Why each agent is not offered to the framework in these roles (all if none is named), in lists of some hundred
-   * agents, so that the caller can pause in between. Other frameworks count with the resources that they hold.
+   * Explains for each agent why it is not offered to the framework in these roles (all if none is named). Yields a few
+   * hundred agents at a time, so that the caller can pause. Other frameworks count only with what they hold.
    */
   explainWaiting(
     frameworkId: string,
@@ -71,7 +71,7 @@ export abstract class AllocatorQueries {
     return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs, requestId);
   }
 
-  /** Why clients are not offered agents, estimated at a limited cost. Nulls are further places to pause. */
+  /** Explains for a sample of agents why these clients are not offered them. The caller may pause at each yield. */
   sampleWaiting<C extends WaitingClient>(clients: readonly C[], atMs: number): Generator<WaitSample<C> | null> {
     return sampleWaiting(this.state, clients, atMs);
   }
@@ -101,7 +101,7 @@ export abstract class AllocatorQueries {
     return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
   }
 
-  /** For the master's queue of jobs; not part of the library's interface. */
+  /** The calls for the master's job queue. They are not part of the library's interface. */
   get queue(): QueueCalls {
     return new QueueCalls(() => this.state);
   }
@@ -116,7 +116,9 @@ export abstract class AllocatorQueries {
     return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role), index);
   }
 
-  /** What the start of the first request with a duration, or the one with `id`, waits for. Yields for pauses. */
+  /**
+   * Explains what delays the first request with a duration, or the request `id`. The caller may pause at each yield.
+   */
   explainPlan(frameworkId: string, role: string, id?: string): Generator<undefined, PlanExplanation | null> {
     return explainPlan(this.state, frameworks.clientOf(this.state, frameworkId, role), id);
   }
@@ -126,12 +128,12 @@ export abstract class AllocatorQueries {
     return usageOfRoles(this.state);
   }
 
-  /** Metrics by Mesos' names. */
+  /** Returns all metrics, under the names that Mesos uses. */
   metrics(): Record<string, number> {
     return collectMetrics(this.state);
   }
 
-  /** The metrics on the duration of the latest runs; cheap in a cluster of any size. */
+  /** Returns only the metrics on the duration of recent runs, which are cheap to compute in a cluster of any size. */
   runTimes(): Record<string, number> {
     return collectRunTimes(this.state);
   }

@@ -125,7 +125,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited)).toAllocation();
   }
 
-  /** As `run`, with the offers as rows. */
+  /** Works like `run`, but returns the offers as rows. */
   runRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
     return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited));
@@ -137,7 +137,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited)).toAllocation();
   }
 
-  /** As `allocate`, with the offers as rows. */
+  /** Works like `allocate`, but returns the offers as rows. */
   allocateRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
     return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited));
@@ -227,7 +227,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     agents.updateWhitelist(this.state, listOfHostnames(hostnames));
   }
 
-  /** Accepted and ignored, as in Mesos. */
+  /** Checks the ids and otherwise ignores the call, as Mesos does. */
   requestResources(frameworkId: string, requests: readonly { readonly agentId?: string }[]): void {
     checkRequests(requests);
     frameworks.requestResources(this.state, frameworkId, requests);
@@ -249,7 +249,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     operations.updateAllocation(this.state, frameworkId, agentId, role, offered, conversions);
   }
 
-  /** An operator's operations on resources that are free. Throws NOT_AVAILABLE if they are not. */
+  /** Applies an operator's operations to free resources. Throws NOT_AVAILABLE if the resources are not free. */
   updateAvailable(agentId: string, list: readonly Operation[]): void {
     checkOperations(list);
     operations.updateAvailable(this.state, agentId, list);
@@ -349,11 +349,14 @@ export class HierarchicalAllocator extends AllocatorQueries {
     requests: readonly (DemandRequest | PlainDemandRequest)[] | null,
     unanswered: readonly OfferedResources[] = [],
   ): void {
-    // The checks convert plain amounts.
+    // The cast is safe because `checkDemand` converts plain amounts.
     frameworks.setDemand(this.state, frameworkId, role, requests as readonly DemandRequest[] | null, unanswered);
   }
 
-  /** Changes the latest end of held resources, as when a task with a limit starts or ends. Infinity: unknown. */
+  /**
+   * Changes the time by which held resources become free, as when a task with a time limit starts or ends. Infinity
+   * means that the time is unknown.
+   */
   moveEnd(held: HeldResources, fromMs: number, toMs: number): void {
     checkHeld('held', held);
     checkEnd('fromMs', fromMs);
@@ -361,7 +364,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     moveEnd(this.state, held, fromMs, toMs);
   }
 
-  /** Replaces the estimates of when tasks without a limit end. Plans use them, but promise nothing that needs them. */
+  /** Replaces the estimated end times of tasks without a time limit. Plans use estimates, but promises do not. */
   expectEnds(ends: readonly ExpectedEnd[]): void {
     checkExpectedEnds(ends);
     expectEnds(this.state, ends);
@@ -408,7 +411,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     runs.resume(this.state);
   }
 
-  /** Pauses allocation after a failover until enough agents are back; see docs/internals/allocator.md. */
+  /** Pauses allocation after a failover until enough agents have reregistered; see docs/internals/allocator.md. */
   recover(expectedAgentCount: number, quotas: ReadonlyMap<string, Quota>): void {
     checkQuotas(quotas);
     quota.recover(this.state, expectedAgentCount, quotas);
@@ -432,7 +435,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     this.isClosed = true;
     this.state.program.engine.close();
 
-    // Every call with an effect needs the program or the ledger.
+    // Every call that changes state uses the program or the ledger, so these getters make all such calls throw.
     Object.defineProperty(this.state, 'program', { get: closed });
     Object.defineProperty(this.state, 'ledger', { get: closed });
     Object.defineProperty(this.state.agents, 'ledger', { get: closed });

@@ -8,7 +8,7 @@ import type { AllocatorState } from './state.js';
 
 const PREFIX = 'allocator/mesos';
 
-/** A node as the engine reads it: share, grants, amounts. */
+/** Reads a sorter node from the engine: its share, its grants, and then its amount of each kind. */
 function readNode(state: AllocatorState, node: number): Float64Array {
   const { program } = state;
   sendTotals(state);
@@ -90,7 +90,7 @@ export function collectMetrics(state: AllocatorState): Record<string, number> {
 
 /** Duration and delay of the latest runs: the metrics that stay cheap in a large cluster. */
 export function collectRunTimes({ times }: AllocatorState): Record<string, number> {
-  // They appear when there are two values to compare.
+  // The metrics are left out until at least two runs have been timed.
   if (times.runMs.length < 2) return {};
   const runs = timerMetrics(`${PREFIX}/allocation_run_ms`, times.runMs);
   return { ...runs, ...timerMetrics(`${PREFIX}/allocation_run_latency_ms`, times.latencyMs) };

@@ -24,7 +24,7 @@ export interface Used {
   readonly resources: Resources;
 }
 
-/** The same, reported with a framework. */
+/** Resources that a framework already holds on an agent, reported when the framework is added. */
 export interface UsedOnAgent {
   readonly agentId: string;
   readonly role: string;
@@ -48,17 +48,17 @@ export interface DemandRequest {
   readonly agentId?: string;
   /** All tasks together or none. */
   readonly gang?: boolean;
-  /** All on agents with the same value of this attribute, for example `rack`. Only with `gang`. */
+  /** The name of an attribute, such as `rack`, in which all of the gang's agents must be equal. Only with `gang`. */
   readonly near?: string;
-  /** Within the role; requests with a higher priority are met first. Default 0. */
+  /** The priority within the role. Requests with a higher priority are met first. Default 0. */
   readonly priority?: number;
-  /** A task takes at most so long. Such requests are planned (docs/run/plan.md). */
+  /** The longest time that a task runs. Requests with a duration are planned (docs/run/plan.md). */
   readonly durationMs?: number;
-  /** With a duration: a name that is unique in the demand. Offers for the request have it. */
+  /** Names a request with a duration. The id must be unique in the demand, and offers for the request carry it. */
   readonly id?: string;
 }
 
-/** The same with plain amounts, such as `{ cpus: 1 }`. */
+/** A `DemandRequest` with plain amounts, such as `{ cpus: 1 }`. */
 export type PlainDemandRequest = Omit<DemandRequest, 'resources'> & {
   readonly resources: Readonly<Record<string, number>>;
 };
@@ -105,20 +105,20 @@ export interface AgentOptions extends AgentUpdate {
   readonly total: Resources;
   readonly unavailability?: Unavailability | null;
   readonly used?: readonly Used[];
-  /** False: not offered until it is activated. */
+  /** If false, the agent is not offered until it is activated. */
   readonly active?: boolean;
 }
 
 /** Agents that differ only in their names, their attributes, and in what frameworks hold on them. */
 export interface AgentBatch {
   readonly ids: readonly string[];
-  /** One for each id. Absent: the ids. */
+  /** One hostname for each id. If absent, the ids are the hostnames. */
   readonly hostnames?: readonly string[] | undefined;
-  /** One list for each id. Agents may share a list. */
+  /** The resources in use, as one list for each id. Agents may share a list. */
   readonly used?: readonly (readonly Used[])[] | undefined;
-  /** One list for each id, in place of `attributes`. */
+  /** The attributes, as one list for each id. Replaces `attributes`. */
   readonly attributeLists?: readonly (readonly Attribute[])[] | undefined;
-  /** Of each agent; this and the other fields are those of `AgentOptions`. */
+  /** The total of each agent. This field and the following ones mean the same as in `AgentOptions`. */
   readonly total: Resources;
   readonly attributes?: readonly Attribute[] | undefined;
   readonly capabilities?: readonly string[] | undefined;
@@ -127,7 +127,7 @@ export interface AgentBatch {
   readonly active?: boolean | undefined;
 }
 
-/** The short name in the allocator's own code. */
+/** A short name for `AllocatorOffer`, used in the allocator's own code. */
 export type Offer = AllocatorOffer;
 
 /** What an allocator offers. The callbacks of a framework get an `OfferMessage`. */
@@ -143,15 +143,15 @@ export interface AllocatorOffer {
   readonly planned?: PlannedOffer | undefined;
 }
 
-/** An offer of the plan is for the tasks of one request. */
+/** Describes the request that a planned offer is for. Such an offer serves only one request. */
 export interface PlannedOffer {
-  /** The allocator's number of the request, and its `id`. */
+  /** The allocator's serial number for the request. The field `request` has the request's `id`. */
   readonly serial: number;
   readonly request?: string;
   readonly durationMs: number;
   /** The plan expects the resources back at this time. */
   readonly endMs: number;
-  /** In a lent gap: the promised start before which the tasks must end. */
+  /** Set if the resources are lent until a promised start: the tasks must end before this time. */
   readonly untilMs?: number;
 }
 
@@ -177,8 +177,8 @@ export interface Allocation {
 }
 
 /**
- * The same as a table: an offer is a row from 0 to below `count`. Only `resources` and `offer` create objects, and
- * the table does not change. Other rows throw INVALID_ARGUMENT.
+ * The offers of one call as a table, with rows numbered from 0 to `count - 1`. Only `resources` and `offer` create
+ * objects, and the table does not change. An invalid row number throws INVALID_ARGUMENT.
  */
 export interface OfferRows {
   readonly count: number;
@@ -200,11 +200,11 @@ export interface OfferRows {
 export interface TaskColumns {
   /** Tasks of one size can share one object. */
   readonly resources: ArrayLike<Resources>;
-  /** An unreserved port that the task takes besides; -1: none. */
+  /** An unreserved port that each task takes in addition to its resources, or -1 for none. */
   readonly ports?: ArrayLike<number> | undefined;
 }
 
-/** Tasks that start on rows of offers. A row may have several. */
+/** Tasks that are launched on rows of offers. Several tasks may use the same row. */
 export interface LaunchedTasks extends TaskColumns {
   readonly rows: ArrayLike<number>;
 }
@@ -227,16 +227,16 @@ export interface RequestRecord extends DemandState {
   /** Whether its constraints exclude an agent; null without constraints. */
   readonly excludes: ((agent: ConstrainedAgent & { readonly id: string }) => boolean) | null;
   wanted: number;
-  /** With a duration. */
+  /** Only requests with a duration have an identity. */
   identity?: RequestIdentity;
 }
 
 /** What a request with a duration keeps when its demand is stated again. */
 export interface RequestIdentity {
   readonly serial: number;
-  /** Since when it waits. */
+  /** The time at which the request began to wait. */
   readonly sinceMs: number;
-  /** When it last got a promise. */
+  /** The time at which the request was last promised a start. */
   promisedMs: number | null;
   /** The latest end of the tasks that were last offered. */
   servedUntilMs: number | null;
@@ -249,17 +249,17 @@ export type Ticket = RequestIdentity;
 export interface Gang {
   readonly client: Client;
   readonly request: RequestRecord;
-  /** Whether the next run over all agents considers it. */
+  /** Whether the next run over all agents considers the gang. */
   isDue: boolean;
-  /** Whether the engine grants it tasks now. */
+  /** Whether the engine currently grants tasks to the gang. */
   collects: boolean;
-  /** The value of the attribute `near` on which it collects. */
+  /** The value of the `near` attribute on whose agents the gang collects. */
   value: string;
-  /** How long it may gather pieces the next time. */
+  /** How long the gang may gather pieces on its next attempt. */
   holdMs: number;
-  /** What it was granted and holds back, by agent. */
+  /** The resources that were granted to the gang but not yet offered, by agent id. */
   readonly pieces: Map<string, { readonly resources: Resources; readonly tasks: number }>;
-  /** The tasks of all pieces: neither wanted nor offered. */
+  /** The number of tasks in all pieces. They count neither as wanted nor as offered. */
   heldTasks: number;
 }
 
@@ -269,17 +269,17 @@ export interface Client extends WindowedClient {
   readonly framework: FrameworkRecord;
   readonly role: RoleClients;
   readonly node: TreeNode;
-  /** What it waits for; null: it states nothing. */
+  /** The requests that the client waits for, or null if it states no demand. */
   demand: readonly RequestRecord[] | null;
   /** Whether an offer for its demand came back unused, and it has got none since. */
   hasDeclined: boolean;
   /** The first request with wanted tasks, if it is a gang. */
   gang: Gang | null;
-  /** Within the role; 0 without stated demand. */
+  /** The client's priority within its role. It is 0 without stated demand. */
   priority: number;
-  /** The number of different priorities in the role that are higher, as the engine knows it. */
+  /** The number of distinct higher priorities in the role, as last sent to the engine. */
   rank: number;
-  /** Grants that it may get without room, in cycles that allow overdrafts. */
+  /** How many grants the client may get beyond its grant limit, in cycles that allow overdrafts. */
   overdraft: number;
 }
 
@@ -287,7 +287,7 @@ export interface Client extends WindowedClient {
 export interface RoleClients {
   /** How many of the clients are active. */
   activeClients: number;
-  /** Whether a client has another priority than 0. */
+  /** Whether any client of the role has a priority other than 0. */
   hasPriorities: boolean;
   readonly name: string;
   readonly frameworks: SorterTree;
@@ -310,7 +310,7 @@ export interface FrameworkRecord {
   /** The JSON the constraints came from, for snapshots. */
   constraintsSource: unknown;
   readonly clients: Map<string, Client>;
-  /** One of them, which is found without a lookup: most frameworks have one role. */
+  /** One of the framework's clients, cached to save a map lookup, since most frameworks have only one role. */
   usualClient: Client | null;
   readonly inverseFilters: Map<string, InverseFilter[]>;
 }

@@ -71,7 +71,7 @@ function checkAwaited(awaited: unknown): void {
   throw invalid('awaited', awaited, 'it is not a Set', 'give a Set of framework ids');
 }
 
-/** A client with a used-up window that has grown triggers a run. */
+/** Grows the windows that are due, and triggers a run if a client had used up its window. */
 function growWindows(state: AllocatorState, awaited: AwaitedFrameworks): void {
   if (state.windows.grow({ dueMs: state.clockMs, generation: ALL_GENERATIONS }, state, awaited)) triggerAll(state);
 }
@@ -110,9 +110,9 @@ export function nextExpiryMs({ filters, windows, gangs, resumeAtMs }: AllocatorS
 }
 
 /**
- * Counts batches as run without running them: the number of a run seeds its order of agents. The last batch before
- * `untilMs` or the next expiry is left to run, and sets the clock.
- * REQUIRES: the latest batch has offered nothing, no stated demand waits, and there is no call before `untilMs`.
+ * Counts idle batches as done without running them. They must be counted, because a run's number seeds its order of
+ * agents. The last batch before `untilMs` or the next expiry is not skipped, and it sets the clock. REQUIRES: the
+ * latest batch has offered nothing, no stated demand waits, and there is no call before `untilMs`.
  */
 export function skipBatches(state: AllocatorState, untilMs: number): void {
   const { clockMs, nextBatchMs } = state;
@@ -120,7 +120,7 @@ export function skipBatches(state: AllocatorState, untilMs: number): void {
   const count = Math.ceil((Math.min(untilMs, nextExpiryMs(state)) - nextBatchMs) / intervalMs) - 1;
   if (count <= 0 || count === Infinity || state.pending || state.paused) return;
 
-  // One long decay would be rounded differently from many short ones.
+  // Decay past use batch by batch, because one long decay would be rounded differently from many short ones.
   for (let i = 0; state.usage !== null && i < count; i++) {
     state.clockMs = nextBatchMs + i * intervalMs;
     advanceUsage(state);
@@ -143,7 +143,7 @@ export function resume(state: AllocatorState): void {
   state.expectedAgents = null;
 }
 
-/** Runs one cycle over all agents or some; afterwards there are no candidates. */
+/** Runs one cycle over the candidate agents. They stop being candidates, unless `offersPerRun` ends the cycle early. */
 function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
   const { candidates, offers } = visits;
   const { stopwatch } = state.settings;
@@ -157,7 +157,7 @@ function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
   const { scheduler } = state;
   const hasRequests = scheduler.clients.size > 0 || scheduler.cache !== null;
   const passEnd = hasRequests ? offerPlanned(state, offers, 'before cycle') : 'complete';
-  // Planned offers may have met the requests of a priority.
+  // Send the ranks again: planned offers may have met a client's top requests, and so lowered its priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
   if (isAll) startGangs(state);
@@ -187,7 +187,7 @@ function* offersFrom(offers: OfferColumns, firstRow: number): Generator<OpenOffe
   }
 }
 
-/** A run that ended early leaves its candidates without an offer to the next one. */
+/** After a run that ended early, triggers another run for the candidates that were not offered. */
 function leaveRest(state: AllocatorState, hadAllAgents: boolean, offered: readonly string[]): void {
   const { agents, pendingAgents } = state;
   if (hadAllAgents) pendingAgents.assign(agents.all);

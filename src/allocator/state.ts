@@ -27,7 +27,7 @@ import { ClusterTotals } from './agents/totals.js';
 import { newUsageTable, type UsageTable } from './roles/usage-table.js';
 import { MAX_FIRST_OFFERS, OfferWindows } from './filters/windows.js';
 
-/** Orders of roles: dominant share, that of scaled sums (H-DRF), that with past use, weighted random. */
+/** How roles are ordered: by dominant share, by hierarchical DRF, by share plus past use, or weighted random. */
 export const ROLE_SORTERS = ['drf', 'hdrf', 'usage', 'random'] as const;
 export type RoleSorter = (typeof ROLE_SORTERS)[number];
 
@@ -38,7 +38,7 @@ export type FrameworkSorter = (typeof FRAMEWORK_SORTERS)[number];
 export interface AllocatorOptions {
   /** Milliseconds between batch runs. */
   readonly allocationIntervalMs?: number;
-  /** Alternatives of quantities; less than all of them is not offered. */
+  /** Alternative minimums for an offer. Resources are offered only if they reach at least one of them. */
   readonly minAllocatable?: readonly Quantities[];
   /**
    * Number of agents offered to a framework at first when it revives offers; four times as many after 20 ms, and all
@@ -68,11 +68,11 @@ export interface AllocatorOptions {
   readonly domain?: FaultDomain | null;
   /** Random seed of all random orders. */
   readonly seed?: number;
-  /** Share of the expected agents that ends the pause after a failover. */
+  /** The fraction of the expected agents that must reregister to end the pause after a failover. */
   readonly agentRecoveryFactor?: number;
   readonly recoveryTimeoutMs?: number;
   readonly offerConstraintLimits?: OfferConstraintLimits;
-  /** False: the engine re-sorts and visits everything. For comparison. */
+  /** If false, the engine sorts and visits everything in every run. This is only useful for comparisons. */
   readonly incremental?: boolean;
   readonly engine: EngineFactory;
   /** A clock in milliseconds for the metrics of runs; without it they are absent. */
@@ -93,7 +93,7 @@ export const MAX_HALF_LIFE_MS = 365 * DAY_MS;
 
 const FIRST_KINDS = 4;
 
-/** So few agents are sorted as fast as a permutation is walked, and a permutation of few bits is less even. */
+/** Up to this many agents, sorting is as fast as walking a permutation, and a small permutation is less uniform. */
 const MAX_HASHED_AGENTS = 64;
 
 /** Durations of the latest runs, bounded. */
@@ -116,7 +116,7 @@ export interface AllocatorState {
   readonly roleTree: RoleTree;
   filters: OfferFilters;
   readonly windows: OfferWindows<Client>;
-  /** During a run of a master: directs the visits of each cycle. */
+  /** Directs the visits of each cycle while a master makes a run. It is null at other times. */
   steer: Steer | null;
   /** Past use of roles; null unless the role sorter needs it. */
   readonly usage: UsageTable | null;
@@ -155,11 +155,11 @@ export interface AllocatorState {
   /** Candidates of the next run: all agents, or those named. A pause drops the run, not its candidates. */
   pendingAll: boolean;
   readonly pendingAgents: AgentSet;
-  /** Agents with resources used by frameworks that have not been added yet. */
+  /** For each framework that has not been added yet, the agents on which it uses resources. */
   readonly unclaimed: Map<string, Set<AgentRecord>>;
   readonly inMaintenance: Set<AgentRecord>;
   readonly times: RunTimes;
-  /** Numbers in use when the engine was last built. */
+  /** How many numbers were in use when the engine was last built. `compactIfWorthwhile` compares with this. */
   builtSize: number;
 }
 
@@ -169,15 +169,15 @@ export interface MinimumTable {
   readonly numbers: Map<string, number>;
 }
 
-/** Masks of excluded agents by engine number; a free number has no mask. */
+/** The exclusion masks by engine number. `masks` has the test that defines each, or undefined for a free number. */
 export interface ConstraintTable {
   readonly ids: Ids;
   readonly masks: (((agent: AgentRecord) => boolean) | undefined)[];
-  /** Those of offer constraints, with the JSON of the constraints that were sent. */
+  /** The mask of each client's offer constraints, with the JSON of the constraints from which it was built. */
   readonly numbers: Map<Client, { readonly number: number; readonly source: string }>;
-  /** Those of requests; requests with equal constraints share a mask. */
+  /** The masks of requests, by a key of their constraints. Requests with equal constraints share a mask. */
   readonly shared: Map<string, { readonly number: number; readonly users: Set<RequestRecord> }>;
-  /** The mask of each request, by its key in `shared`. */
+  /** For each request, the key of its mask in `shared`. */
   readonly keys: Map<RequestRecord, string>;
   /** The keys of masks in `shared` without a request, oldest first. */
   readonly unused: Set<string>;

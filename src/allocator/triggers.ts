@@ -27,7 +27,10 @@ export function triggerAgents(state: AllocatorState, indexes: readonly number[])
   noteTrigger(state);
 }
 
-/** Agents added during a pause are not part of an earlier "all agents": the first `count` are listed individually. */
+/**
+ * Replaces a pending "all agents" by a list of the first `count` agents. Agents that are added during a pause must not
+ * join a run that was triggered before it.
+ */
 export function listPendingAgents(state: AllocatorState, count: number): void {
   if (!state.paused || !state.pendingAll) return;
   state.pendingAll = false;

@@ -23,7 +23,7 @@ export interface AgentView {
   readonly whitelisted: boolean;
   readonly total: Resources;
   readonly available: Resources;
-  /** Offered or allocated; also by frameworks that have not been added yet. */
+  /** The resources that are offered or allocated, including those of frameworks that have not been added yet. */
   readonly held: readonly Holding[];
   readonly unavailability: Unavailability | null;
 }
@@ -35,7 +35,7 @@ export interface FrameworkView {
   readonly suppressedRoles: readonly string[];
   readonly capabilities: readonly string[];
   readonly held: readonly { readonly agentId: string; readonly role: string; readonly resources: Resources }[];
-  /** What it waits for, by role; roles in which it states nothing are absent. */
+  /** The stated requests by role. Roles in which the framework states no demand are absent. */
   readonly demand: ReadonlyMap<string, readonly DemandState[]>;
 }
 
@@ -46,7 +46,7 @@ export interface RoleView {
   readonly limits: Limits;
   /** Reserved to the role and its subroles, offered or not. */
   readonly reserved: Quantities;
-  /** Dominant share by weight, as the role sorter sees it. */
+  /** The weighted dominant share, as the role sorter sees it. */
   readonly share: number;
   /** Dominant share of the role and those below it, averaged over the past; null unless the role sorter uses it. */
   readonly usage: number | null;

@@ -1,8 +1,8 @@
 /**
  * The agents of an allocator, in columns by agent number.
  *
- * A run reads a few fields of thousands of agents in scattered order, and dense columns stay in cache. An agent gets a
- * record only when a caller asks for it. What is free and held on it is in the engine's ledger.
+ * A run reads a few fields of thousands of agents in scattered order, and dense columns stay in the CPU cache. A record
+ * object is created only when a caller asks for it. An agent's free and held resources are in the engine's ledger.
  */
 import type { Resources } from '../../resources/resources.js';
 import { AgentSet } from '../engine/agent-set.js';
@@ -11,7 +11,7 @@ import type { AgentBatch } from '../model.js';
 import type { EngineLedger } from '../program/ledger.js';
 import { type AgentProfile, AgentRecord } from './agent-record.js';
 
-/** An agent by its number; a record is one. */
+/** Refers to an agent by its number. An `AgentRecord` can be passed as a reference. */
 export interface AgentRef {
   readonly index: number;
 }
@@ -19,13 +19,13 @@ export interface AgentRef {
 type AgentNames = Pick<AgentBatch, 'ids' | 'hostnames'>;
 
 export class AgentColumns {
-  /** The number of removed agents. While it stays, a number has the same agent. */
+  /** Counts removed agents. As long as this count is unchanged, no agent number has been reused. */
   removals = 0;
-  /** The numbers by id, in order of addition. */
+  /** The agent numbers by agent id, in the order in which the agents were added. */
   private readonly numbers = new Map<string, number>();
-  /** The numbers in use. */
+  /** The agent numbers that are in use. */
   readonly all = new AgentSet();
-  /** Empty if the number is free. */
+  /** The agent ids by agent number. A free number has an empty id, or none. */
   readonly ids: string[] = [];
   readonly hostnames: string[] = [];
   readonly profiles: AgentProfile[] = [];
@@ -42,7 +42,7 @@ export class AgentColumns {
     return this.numbers.size;
   }
 
-  /** Numbers are below it. */
+  /** An upper bound on agent numbers: all of them are smaller. */
   get capacity(): number {
     return this.ids.length;
   }
@@ -51,7 +51,7 @@ export class AgentColumns {
     return this.numbers.has(id);
   }
 
-  /** The number of an agent; -1 if it is unknown. A right `guess` saves the lookup. */
+  /** Returns the number of an agent, or -1 if it is unknown. A correct `guess` of the number saves the map lookup. */
   indexOf(id: string, guess?: number): number {
     if (guess !== undefined && id !== '' && (this.ids[guess] ?? '') === id) return guess;
     return this.numbers.get(id) ?? -1;
@@ -79,14 +79,17 @@ export class AgentColumns {
     for (const index of this.numbers.values()) yield this.at(index);
   }
 
-  /** Gives new ids their numbers; `add` follows for each. Returns an id that exists or is repeated, and names none. */
+  /**
+   * Registers new agent ids under the given numbers. The caller must then call `add`. If an id already exists or is
+   * repeated, this registers nothing and returns that id.
+   */
   name(ids: readonly string[], indexes: readonly number[]): string | undefined {
     const { numbers } = this;
     const before = numbers.size;
     this.reserve(before + ids.length);
     for (let at = 0; at < ids.length; at++) {
       const id = ids[at]!;
-      // One lookup for each id; the rare failure repairs the entry.
+      // Setting without a prior check saves a lookup. If the map did not grow, the id is a duplicate: undo the changes.
       if (numbers.set(id, indexes[at]!).size === before + at + 1) continue;
       for (const named of ids.slice(0, at)) numbers.delete(named);
       if (numbers.has(id)) numbers.set(id, this.ids.indexOf(id));
@@ -95,7 +98,7 @@ export class AgentColumns {
     return undefined;
   }
 
-  /** Makes room for the numbers below `count`. */
+  /** Grows the columns so that they have space for all agent numbers below `count`. */
   private reserve(count: number): void {
     const before = this.ordinals.length;
     if (count <= before) return;

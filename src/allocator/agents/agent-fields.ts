@@ -1,6 +1,6 @@
 /**
- * Descriptions of agents as records keep them: copies, since callers may change their objects later. Agents with equal
- * capabilities share one set.
+ * Copies the descriptions of agents for the allocator's records, because callers may change their objects later.
+ * Consecutive agents with equal capabilities share one set.
  */
 import type { Attribute } from '../../resources/attributes.js';
 import type { FaultDomain, Maintenance, Unavailability, Used } from '../model.js';
@@ -25,11 +25,11 @@ export function copyUsed({ frameworkId, role, resources }: Used): Used {
 
 export function maintenanceOf(unavailability: Unavailability | null): Maintenance | null {
   if (unavailability === null) return null;
-  // Offers and views show this object to callers.
+  // The window is frozen because offers and views pass this same object to callers.
   return { unavailability: Object.freeze({ ...unavailability }), outstanding: new Set(), statuses: new Map() };
 }
 
-/** The sets of capabilities of agents. */
+/** Converts lists of capabilities to sets. It reuses the previous set if the list is the same. */
 export class CapabilitySets {
   private latestNames: readonly string[] = [];
   private latest: ReadonlySet<string> = new Set();

@@ -9,7 +9,7 @@ import type { EngineLedger } from '../program/ledger.js';
 
 const NOTHING_USED: readonly Used[] = [];
 
-/** What the agents of a batch have in common. They share one object. */
+/** The properties that the agents of a batch have in common. These agents share one profile object. */
 export interface AgentProfile {
   readonly total: Resources;
   readonly attributes: readonly Attribute[];
@@ -18,7 +18,7 @@ export interface AgentProfile {
   readonly active: boolean;
 }
 
-/** The part of `AgentColumns` that is reached through a record. */
+/** The part of `AgentColumns` that a record uses. */
 interface RecordColumns {
   readonly ledger: EngineLedger;
   readonly ids: readonly string[];
@@ -31,7 +31,7 @@ export class AgentRecord implements AgentProfile {
   readonly id: string;
   readonly ordinal: number;
   maintenance: Maintenance | null = null;
-  /** Held by frameworks that have not been added yet. */
+  /** The resources on this agent that are held by frameworks that have not been added yet. */
   unclaimed: readonly Used[] = NOTHING_USED;
 
   constructor(
@@ -46,7 +46,7 @@ export class AgentRecord implements AgentProfile {
     return this.columns.profiles[this.index]!;
   }
 
-  /** Gives the agent a profile of its own. */
+  /** Changes fields of the agent's profile. The profile is copied first, because other agents may share it. */
   change(fields: Partial<AgentProfile>): void {
     this.columns.profiles[this.index] = { ...this.profile, ...fields };
   }
@@ -92,7 +92,7 @@ export class AgentRecord implements AgentProfile {
     return this.columns.ledger.holdingsOn(this.index).holdings;
   }
 
-  /** What one client holds here; it may be empty. */
+  /** Returns the resources that a client holds on this agent, which may be none. */
   heldBy(client: Client): Resources {
     return this.columns.ledger.holding(client.index, this.index);
   }

@@ -1,4 +1,4 @@
-/** Agents that exist: updating and removing them, whitelist and maintenance windows. */
+/** Updates and removes agents, and applies the whitelist and maintenance windows. */
 import { invalid } from '../../base/errors.js';
 import type { Attribute } from '../../resources/attributes.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
@@ -55,7 +55,7 @@ function dropFiltersOf(state: AllocatorState, agent: AgentRecord): void {
   for (const framework of state.frameworks.values()) framework.inverseFilters.delete(agent.id);
 }
 
-/** Replaces the agent's total; holdings stay. Returns whether it changed. */
+/** Replaces the agent's total resources and keeps its holdings. Returns whether the total changed. */
 export function replaceTotal(state: AllocatorState, index: number, total: Resources): boolean {
   const before = state.agents.profiles[index]!;
   if (before.total.equals(total)) return false;
@@ -65,7 +65,10 @@ export function replaceTotal(state: AllocatorState, index: number, total: Resour
   return true;
 }
 
-/** Updates all that depends on the total of agents, which had the profile `before` and now share another one. */
+/**
+ * Updates reservations, cluster totals, engine and scheduler after the total of some agents has changed. The agents had
+ * the profile `before`, and now all share one new profile.
+ */
 function countNewTotal(state: AllocatorState, indexes: readonly number[], before: AgentProfile): void {
   const after = state.agents.profiles[indexes[0]!]!;
   const { total } = after;
@@ -86,7 +89,7 @@ function sameJson(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** Equality as in Mesos: the same number, and each attribute is in the other list. */
+/** Compares attributes as Mesos does: the lists have the same length and the same attributes, in any order. */
 function sameAttributes(a: readonly Attribute[], b: readonly Attribute[]): boolean {
   const keys = (list: readonly Attribute[]): Set<string> => new Set(list.map(attributeKey));
   return a.length === b.length && sameNames(keys(a), keys(b));
@@ -107,7 +110,9 @@ function sameCapabilities(agent: AgentRecord, capabilities: readonly string[]): 
   return sameNames(before, new Set(capabilities));
 }
 
-/** Callers often list agents in the order in which they added them. */
+/**
+ * Looks up the numbers of agents. It first tries the next number, as callers often list agents in order of addition.
+ */
 function indexesOf(state: AllocatorState, ids: readonly string[], field: string): number[] {
   const indexes = new Array<number>(ids.length);
   for (let at = 0, last = -1; at < ids.length; at++) {
@@ -117,7 +122,7 @@ function indexesOf(state: AllocatorState, ids: readonly string[], field: string)
   return indexes;
 }
 
-/** Updates all agents or none. `field` names the ids in errors. */
+/** Updates all of the agents, or none if a check fails. `field` is the name of the ids in error messages. */
 export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
   const indexes = indexesOf(state, ids, field);
   const total = update.total === undefined ? undefined : state.sharedValues.of(update.total);
@@ -153,7 +158,7 @@ function replaceTotals(state: AllocatorState, indexes: readonly number[], start:
   return end;
 }
 
-/** Checks that the cluster can have this total on all these agents. Throws MeteError (LIMIT_EXCEEDED). */
+/** Checks that giving all these agents this total exceeds no limit. Throws MeteError (LIMIT_EXCEEDED). */
 function checkTotal(state: AllocatorState, indexes: readonly number[], total: Resources): void {
   const { profiles } = state.agents;
   const runs: [total: Resources, agents: number][] = [];
@@ -205,12 +210,12 @@ export function addResourceProvider(state: AllocatorState, id: string, total: Re
   replaceTotal(state, agent.index, grown);
   bookUsed(state, agent, used);
 
-  // Counts what is free anew: a port that a client reports again is still held once.
+  // Recompute the free resources, because a port that a client reports a second time is still held only once.
   state.ledger.setTotals([agent.index], agent.total);
   state.scheduler.touchAgent(agent.index);
 }
 
-/** Null: offer all agents; otherwise only those with these hostnames, in upper or lower case. */
+/** Limits offers to the agents with these hostnames, ignoring case. Null allows all agents. */
 export function updateWhitelist(state: AllocatorState, hostnames: Iterable<string> | null): void {
   if (typeof hostnames === 'string') {
     throw invalid('whitelist', hostnames, 'it is a string, not a list', 'give a list of hostnames, or null for all');

@@ -13,18 +13,21 @@ export interface AgentSize extends Size {
   readonly hasGpus: boolean;
 }
 
-/** Families count once running and waiting work needs this part of the cluster's cpus, or of its memory. */
+/** Families are used once running and waiting work needs this fraction of the cluster's cpus, or of its memory. */
 export const BUSY_LOAD = 0.5;
 
-/** The ratios in a family differ by at most this factor, and the lowest ratios of two families by at least the other. */
+/**
+ * The ratios within a family differ by at most the factor `WIDEST_FAMILY`. The lowest ratios of two families differ by
+ * at least the factor `NARROWEST_FAMILY`.
+ */
 const WIDEST_FAMILY = 1.25;
 const NARROWEST_FAMILY = 1.1;
 
-/** An agent is large if it has more than so many times the cpus, or the memory, of all but the rare agents. */
+/** An agent is large if its cpus or memory exceed this multiple of the largest amount among non-rare agents. */
 const LARGE = 1.5;
 /**
- * Fewer than one in so many agents are rare, and so is a single one. More are a family like any other: if 8 of 100 were
- * used last, the tasks that they suit would strand a quarter of the cpus elsewhere.
+ * A group of agents is rare if it is less than one in this many agents, or a single agent. Larger groups are ordinary
+ * families: if 8 agents of 100 were used last, the tasks that suit them would strand a quarter of the cpus elsewhere.
  */
 const RARE = 20;
 /** In a small cluster, up to so many agents are rare too, if they are fewer than one in so many. */
@@ -40,7 +43,10 @@ export function ratioOf({ cpus, mem }: Size): number {
   return cpus === 0 ? HIGHEST_RATIO : mem / cpus;
 }
 
-/** The numbers of the families with these ascending ratios, the nearest first. In a tie, the lower ratio is nearer. */
+/**
+ * Returns the numbers of the families, ordered by how near their ratio is to `ratio`. `ratios` must be ascending. In a
+ * tie, the family with the lower ratio comes first.
+ */
 export function nearestFirst(ratios: readonly number[], ratio: number): number[] {
   const order: number[] = [];
   let above = 0;
@@ -54,10 +60,12 @@ export function nearestFirst(ratios: readonly number[], ratio: number): number[]
 }
 
 export class Families {
-  /** The ratio of each family, ascending: the geometric mean of its lowest and its highest. */
+  /**
+   * The ratio of each family, in ascending order. It is the geometric mean of the family's lowest and highest ratio.
+   */
   readonly ratios: number[] = [];
   private readonly highestRatios: number[] = [];
-  /** The most that an agent has which is not rare and large. */
+  /** An agent with more cpus or more memory than this counts as rare and large. */
   private readonly usual: Size;
 
   /** `agents` has the number of agents of each size. Equal sizes may be listed several times. */
@@ -80,7 +88,7 @@ export class Families {
     return this.highestRatios.findIndex((highest) => ratio <= highest);
   }
 
-  /** Such an agent is used last, since some tasks fit nowhere else. Agents with GPUs have their own rule. */
+  /** Rare, large agents are used last, since some tasks fit nowhere else. Agents with GPUs have their own rule. */
   isRareAndLarge({ cpus, mem, hasGpus }: AgentSize): boolean {
     return !hasGpus && (cpus > this.usual.cpus || mem > this.usual.mem);
   }

@@ -1,4 +1,4 @@
-/** Adds agents. They come in batches with one profile, so what follows from it is checked and computed once. */
+/** Adds agents. The agents of a batch share one profile, so checks and computations run once for the whole batch. */
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import { alreadyExists, checkId } from '../checks/checks.js';
 import { sendConstraintsOn } from '../filters/exclusion-masks.js';
@@ -15,7 +15,7 @@ import { scalarsOf } from './totals.js';
 
 const NOTHING_USED: readonly Used[] = [];
 
-/** A batch of one agent. */
+/** Converts the options of one agent to a batch. */
 function batchOf(options: AgentOptions, used: readonly Used[]): AgentBatch {
   const { id, hostname = id, total, attributes, capabilities, domain, unavailability, active } = options;
   checkId('id', id);
@@ -27,7 +27,7 @@ export function addAgent(state: AllocatorState, options: AgentOptions): void {
   addAgents(state, batchOf(options, options.used ?? NOTHING_USED), 'id');
 }
 
-/** Adds all agents of a batch or none. `field` names the ids in errors. */
+/** Adds all agents of a batch, or none if a check fails. `field` is the name of the ids in error messages. */
 export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids'): void {
   if (batch.ids.length === 0) return;
   const { used = [] } = batch;
@@ -38,13 +38,13 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
   fillColumns(state, indexes, batch, profile);
   for (let at = 0; at < used.length; at++) bookUsed(state, { index: indexes[at]! }, used[at]!);
 
-  // The agents before the one that ends the wait after a failover trigger nothing.
+  // During the pause after a failover, only the agent that ends the pause and those after it trigger a run.
   const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;
   endHoldOffIfEnough(state);
   triggerAgents(state, awaited > 1 ? indexes.slice(awaited - 1) : indexes);
 }
 
-/** Adds an agent without holdings: the caller books `used`. */
+/** Adds an agent without holdings. `used` is only checked here; the caller must record it. */
 export function insertAgent(state: AllocatorState, options: AgentOptions, used: readonly Used[]): AgentRecord {
   const batch = batchOf(options, used);
   const profile = admit(state, batch, [used]);
@@ -69,7 +69,7 @@ function admit(state: AllocatorState, batch: AgentBatch, uses: readonly (readonl
   });
 }
 
-/** Gives numbers to new ids. This is the last check. */
+/** Assigns numbers to new agent ids, or throws if an id exists. This is the last step of adding that can fail. */
 function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[], field: string): number[] {
   const indexes = agentIds.takeMany(ids.length);
   const repeated = agents.name(ids, indexes);

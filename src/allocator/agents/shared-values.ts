@@ -1,8 +1,8 @@
 /**
- * One object for equal resources. Most agents of a cluster are equal, and so are many offers. What is stored with a
- * value (its quantities, its messages) then exists once for all of them.
+ * Interns `Resources` values, so that equal values are usually one object. Most agents of a cluster are equal, and so
+ * are many offers. Data that is cached per value, such as its quantities and messages, then exists only once.
  *
- * The table is small and direct-mapped: a new value replaces another one with the same hash.
+ * The table is small and direct-mapped: a new value evicts the older value in its slot.
  */
 import { equalItems } from '../../base/equal-items.js';
 import type { Lot } from '../../resources/lot.js';
@@ -13,7 +13,7 @@ const SLOTS = 1024;
 export class SharedValues {
   private readonly known = new Array<Resources | undefined>(SLOTS);
 
-  /** An earlier value that can replace this one, or else this one. */
+  /** Returns an identical value from the table if there is one. Otherwise stores and returns the given value. */
   of(resources: Resources): Resources {
     const slot = resources.hash & (SLOTS - 1);
     const known = this.known[slot];
@@ -24,7 +24,7 @@ export class SharedValues {
   }
 }
 
-/** Stricter than `equals`: equal values may differ in details of a disk or a label. */
+/** Compares more strictly than `equals`, which ignores some details of disks and labels. */
 function isSame(a: Resources, b: Resources): boolean {
   if (a === b) return true;
   if (a.hash !== b.hash || a.lots.length !== b.lots.length) return false;

@@ -8,10 +8,11 @@ import { NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 
 /**
- * The scalars of agents: the number of agents for each total. Sums beyond 2^53 are inexact, and `check` rejects them.
+ * Sums the scalar resources of agents, given as pairs of a total and the number of agents that have it. Sums beyond
+ * 2^53 are inexact, and `check` rejects them.
  */
 export function scalarsOf(counts: readonly (readonly [total: Resources, agents: number])[]): Quantities {
-  // The same object for the same total, so that `ClusterTotals` sees a repeated change.
+  // Return the same object for the same total, so that `ClusterTotals` recognizes a repeated change.
   if (counts.length === 1 && counts[0]![1] === 1) return counts[0]![0].scalarQuantities();
   const sums = new Map<string, number>();
   for (const [total, agents] of counts) {
@@ -21,16 +22,19 @@ export function scalarsOf(counts: readonly (readonly [total: Resources, agents: 
 }
 
 export class ClusterTotals {
-  /** Whether they changed since the engine got them. */
+  /** Whether the totals have changed since they were last sent to the engine. */
   changed = true;
   private readonly sums = new Map<string, number>();
-  /** The last change, how often it has to be applied again, and how often it can be without an overflow. */
+  /**
+   * `removed` and `added` are the last change. `repeats` counts its repetitions that are not applied yet, and `room` is
+   * the number of repetitions that are possible without an overflow.
+   */
   private removed = NO_QUANTITIES;
   private added = NO_QUANTITIES;
   private repeats = 0;
   private room = 0;
 
-  /** Thousandths by name, valid until the next change. */
+  /** Returns the totals by resource name, in thousandths. The result is valid until the next change. */
   amounts(): Quantities {
     if (this.repeats > 0) this.apply(this.repeats);
     this.room -= this.repeats;
@@ -39,8 +43,8 @@ export class ClusterTotals {
   }
 
   /**
-   * Checks that the totals do not overflow when `added` comes and `removed` goes; call it before any change. Throws
-   * MeteError (LIMIT_EXCEEDED).
+   * Checks that the totals would not overflow if `removed` were replaced by `added`. Call it before changing any state.
+   * Throws MeteError (LIMIT_EXCEEDED).
    */
   check(field: string, removed: Quantities, added: Quantities): void {
     if (this.isRepeated(removed, added)) return;
@@ -57,7 +61,7 @@ export class ClusterTotals {
     }
   }
 
-  /** Takes out the scalars of `removed` and adds those of `added`. */
+  /** Subtracts `removed` from the totals and adds `added`. */
   change(removed: Quantities, added: Quantities): void {
     this.changed = true;
     if (this.isRepeated(removed, added)) {
@@ -79,7 +83,7 @@ export class ClusterTotals {
     return removed === this.removed && added === this.added && this.repeats < this.room;
   }
 
-  /** Applies the last change some times. Differences are exact; sums of what comes and goes might not be. */
+  /** Applies the last change `times` times. It multiplies differences, since separate products could be inexact. */
   private apply(times: number): void {
     const { removed, added } = this;
     for (const [name, amount] of added) this.grow(name, times * (amount - (removed.get(name) ?? 0)));

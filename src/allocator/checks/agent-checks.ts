@@ -1,6 +1,6 @@
 /**
- * Checks of the arguments that describe agents. They read each field by name: thousands of agents may be added at once,
- * and the tables of fields that other arguments use take several times as long.
+ * Checks the arguments that describe agents. These checks read each field directly, because thousands of agents may be
+ * added at once, and the table-driven `checkFields` takes several times as long.
  */
 import { invalid } from '../../base/errors.js';
 import type { Used } from '../model.js';
@@ -41,7 +41,7 @@ export function checkAgentUpdate(update: unknown): void {
   checkDescription(update);
 }
 
-/** Also refuses an object that is no update at all, such as the resources themselves. */
+/** Checks an update of several agents. Also rejects an object without any update field, such as a `Resources` value. */
 export function checkBatchUpdate(update: object): void {
   checkAgentUpdate(update);
   const keys = Object.keys(update);
@@ -68,7 +68,7 @@ function isId(id: unknown): boolean {
   return typeof id === 'string' && id !== '';
 }
 
-/** By index, to include holes. */
+/** Whether all items are ids. The loop uses indexes because `every` would skip the holes of a sparse array. */
 function areIds(ids: readonly unknown[]): boolean {
   for (let i = 0; i < ids.length; i++) if (!isId(ids[i])) return false;
   return true;
@@ -96,7 +96,10 @@ export function checkAgentBatch(batch: unknown): void {
 
 const checkUseList: Check = (field, list) => checkList(field, list, checkUse);
 
-/** Most entries differ from the one before only in the framework. */
+/**
+ * Checks the `used` list of each agent. If a list differs from the previous one only in its framework id, as most do,
+ * only that id is checked.
+ */
 function checkUseColumn(column: readonly unknown[]): void {
   let last: Used | undefined;
   for (let at = 0; at < column.length; at++) {

@@ -1,6 +1,6 @@
 /**
- * Checks the arguments of calls as these calls do, but changes nothing. A master writes quotas to its registry, and
- * admits agents and frameworks, before the allocator gets them: it must know earlier what is rejected.
+ * Checks the arguments of allocator calls without making the calls. A master stores quotas in its registry, and admits
+ * agents and frameworks, before it passes them to the allocator. So it must know in advance what would be rejected.
  */
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -22,8 +22,8 @@ export class CallChecks {
   }
 
   /**
-   * `addAgent`, or `updateAgent` of a known agent, after `others` agents with the same total were added. Throws
-   * INVALID_ARGUMENT, LIMIT_EXCEEDED.
+   * Checks the arguments of `addAgent`, or of `updateAgent` for a known agent. It assumes that `others` more agents
+   * with the same total are added first. Throws INVALID_ARGUMENT, LIMIT_EXCEEDED.
    */
   agent(id: string, agent: AgentUpdate & { readonly total: Resources }, others = 0): void {
     checkAgentOptions(agent);
@@ -33,13 +33,16 @@ export class CallChecks {
     ensureKindsOf(this.state, 'total', agent.total);
   }
 
-  /** `addFramework` and `updateFramework`, without demand. Throws INVALID_OFFER_CONSTRAINTS, LIMIT_EXCEEDED … */
+  /**
+   * Checks the arguments of `addFramework` and `updateFramework`, except for the demand. Throws
+   * INVALID_OFFER_CONSTRAINTS, LIMIT_EXCEEDED and others.
+   */
   framework(update: FrameworkUpdate): void {
     checkFrameworkUpdate(update);
     checkFramework(this.state, update);
   }
 
-  /** `updateQuotas` with force. Throws INVALID_QUOTA, LIMIT_EXCEEDED. */
+  /** Checks the arguments of `updateQuotas` as if `force` were set. Throws INVALID_QUOTA, LIMIT_EXCEEDED. */
   quotas(quotas: ReadonlyMap<string, Quota>): void {
     checkQuotaShapes(quotas);
     checkQuotas(this.state, quotas);

@@ -8,7 +8,7 @@ import type { AllocatorState } from '../state.js';
 
 export { checkId, checkResources, checkTime, isList } from './basic-checks.js';
 
-/** Checks names that may be repeated, as frameworks may do when they suppress or revive offers. */
+/** Checks a list of role names. Duplicates are allowed, since frameworks may send them in SUPPRESS and REVIVE. */
 export function checkRoleNames(field: string, roles: readonly string[]): void {
   if (!isList(roles)) throw invalid(field, roles, 'it is not a list', 'give a list of role names');
   for (const role of roles) validateRole(role);

@@ -10,7 +10,7 @@ import { checkId, checkResources, checkTime } from './basic-checks.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Checks a value unless it is absent. */
+/** Checks a value, and throws an error that names `field` if the value is invalid. */
 export type Check = (field: string, value: unknown) => void;
 
 /** Rejects lists and maps where an object with fields is expected. */
@@ -31,11 +31,13 @@ export function checkFlag(field: string, value: unknown): void {
 
 export function checkList(field: string, value: unknown, checkItem: Check): void {
   if (!Array.isArray(value)) throw invalid(field, value, 'it is not a list', 'give a list');
-  // By index, to include holes.
+  // Use indexes, because `forEach` would skip the holes of a sparse array.
   for (let i = 0; i < value.length; i++) if (!passes(checkItem, value[i])) checkItem(`${field}[${i}]`, value[i]);
 }
 
-/** Whether a check accepts a value. Building the path of a value for its errors would take longer than the check. */
+/**
+ * Whether a check accepts a value. Callers build the field's path only on failure, as that is slower than the check.
+ */
 function passes(check: Check, value: unknown): boolean {
   try {
     check('', value);
@@ -64,7 +66,7 @@ export function checkFields(
 
 export const checkTexts: Check = (field, value) => checkList(field, value, checkText);
 
-/** A map from resource names to thousandths. */
+/** Checks that a value is a map from resource names to thousandths. */
 export const checkAmounts: Check = (field, value) => {
   if (!(value instanceof Map)) {
     const hint = 'create it with quantitiesFromRecord';
@@ -101,7 +103,7 @@ const checkFunction: Check = (field, value) => {
   if (typeof value !== 'function') throw invalid(field, value, 'it is not a function', 'give a function');
 };
 
-/** Options of an allocator; their number ranges are checked later. */
+/** Checks the types of an allocator's options. `settingsOf` checks the ranges of the numbers. */
 export function checkOptions(options: unknown): void {
   checkFields('options', options, {}, []);
   const fields: Readonly<Record<string, Check>> = {
@@ -121,7 +123,7 @@ export function checkOptions(options: unknown): void {
   checkFields('', options, fields, ['engine']);
 }
 
-/** Roles are checked where they are used. */
+/** Checks the fields of a framework update, except for its roles, which roles/frameworks.ts checks. */
 export function checkFrameworkUpdate(update: unknown): void {
   checkFields('update', update, FRAMEWORK_FIELDS, []);
 }
@@ -135,7 +137,7 @@ const checkShare: Check = (field, value) => {
   if ((value as number) < 0) throw invalid(field, value, 'it is negative', 'give a share of the cluster');
 };
 
-/** Past use of roles. */
+/** Checks a list of `RoleUsage` records. */
 export const checkRoleUsages: Check = (field, value) => {
   const checks = { role: checkRole, usage: checkShare, ownUsage: checkShare };
   checkList(field, value, (name, one) => checkFields(name, one, checks, Object.keys(checks)));
@@ -200,7 +202,7 @@ export function checkRequests(requests: unknown): void {
   checkList('requests', requests, (field, value) => checkFields(field, value, { agentId: checkIdOf }, []));
 }
 
-/** Conversions that consume nothing can only create further copies of shared volumes. */
+/** Checks a conversion. One that consumes nothing may only create further copies of shared volumes. */
 const checkConversion: Check = (field, value) => {
   const fields = { consumed: checkResourcesOf, converted: checkResourcesOf, absentAfter: checkResourcesOf };
   checkFields(field, value, fields, ['consumed', 'converted']);
@@ -214,7 +216,7 @@ export function checkConversions(conversions: unknown): void {
   checkList('conversions', conversions, checkConversion);
 }
 
-/** The resources that each operation needs. */
+/** For each type of operation, the fields that must contain resources. */
 const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   RESERVE: ['resources'],
   UNRESERVE: ['resources'],
@@ -235,7 +237,7 @@ export function checkOperations(operations: unknown): void {
   checkList('operations', operations, checkOperation);
 }
 
-/** The hostnames as a list; an iterator can be read only once. */
+/** Checks hostnames and copies them to a list, because an iterator can be read only once. */
 export function listOfHostnames(hostnames: unknown): string[] | null {
   if (hostnames === null) return null;
   if (typeof hostnames !== 'object' || !(Symbol.iterator in hostnames)) {

@@ -13,7 +13,7 @@ const NO_PORT = -1;
 
 const PORTS = describeBare('ports', 'RANGES');
 
-/** The rows are checked against their table later. */
+/** Checks the columns of launched tasks. `answerRows` checks later that the row numbers exist. */
 export function checkLaunchedTasks(tasks: LaunchedTasks): void {
   checkTasks(tasks);
   checkColumn('rows', tasks.rows, tasks.resources.length);
@@ -26,7 +26,7 @@ export function checkEndedTasks(tasks: EndedTasks): void {
   checkNames('roles', tasks.roles, tasks.resources.length, checkText);
 }
 
-/** All resources of one task. */
+/** Returns the resources of one task, including its port. */
 export function taskAt({ resources, ports }: TaskColumns, task: number): Resources {
   return withPort(resources[task]!, ports?.[task] ?? NO_PORT);
 }
@@ -50,7 +50,7 @@ function checkTasks(tasks: TaskColumns): void {
   checkColumn('resources', resources);
   if (ports !== undefined) checkColumn('ports', ports, resources.length);
 
-  // The name of a field is built only for an error.
+  // Test first and call the check only on failure, so that no field name is built for valid tasks.
   for (let task = 0; task < resources.length; task++) {
     if (!(resources[task] instanceof Resources)) checkResources(`tasks.resources[${task}]`, resources[task]!);
     if (ports !== undefined && !isPort(ports[task])) checkPort(`tasks.ports[${task}]`, ports[task]);

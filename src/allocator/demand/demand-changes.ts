@@ -1,4 +1,4 @@
-/** Changes of a client's demand: what it states, and offers that come back. */
+/** Changes a client's demand, when the client states a new one or returns an offer unused. */
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import { releaseRequestMask } from '../filters/exclusion-masks.js';
@@ -9,7 +9,7 @@ import { assignIdentities } from '../scheduler/requests/identities.js';
 import { countOffer, dropQueue } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 
-/** Replaces the demand of a client; null: it states nothing. */
+/** Replaces the demand of a client. Null means that the client states no demand. */
 export function replaceDemand(state: AllocatorState, client: Client, demand: readonly RequestRecord[] | null): void {
   const before = client.demand;
   dropQueue(state, client);
@@ -21,20 +21,23 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   state.clients.refresh(client);
   refreshGang(state, client);
   sendDemand(state, client);
-  // After the new masks are in use: equal constraints keep theirs.
+  // Release the old masks only after the new requests have theirs, so that unchanged constraints keep their mask.
   for (const request of before ?? []) releaseRequestMask(state, request);
   if (demand !== null) state.windows.close(client, state.program);
 }
 
-/** The requests that an offer may be for. Callers that have only planned requests need not say which. */
+/**
+ * Returns the requests that an offer may have been made for. An offer without `planned` matches the unplanned requests,
+ * or all requests if the client has only planned ones.
+ */
 function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | undefined): readonly RequestRecord[] {
   if (planned !== undefined) return demand.filter(({ identity }) => identity?.serial === planned.serial);
   return demand.some(isPlanned) && !demand.every(isPlanned) ? demand.filter((one) => !isPlanned(one)) : demand;
 }
 
 /**
- * Resources of an offer came back unused: the tasks that fit into them are wanted again. The agent may be gone.
- * A planned offer is for one request.
+ * Handles resources of an offer that came back unused: the tasks that fit into them count as wanted again. The agent
+ * may have been removed. A planned offer affects only the request that it was made for.
  */
 export function wantAgain(
   state: AllocatorState,

@@ -27,10 +27,12 @@ const MAX_ID_LENGTH = 255;
 
 const FIELDS = ['resources', 'count', 'constraints', 'agentId', 'gang', 'near', 'priority', 'durationMs', 'id'];
 
-/** Compiles constraints of a request: returns whether they exclude an agent. Throws MeteError if they are invalid. */
+/** Compiles a request's constraints to a function that says whether they exclude an agent. May throw MeteError. */
 export type CompileConstraints = (constraints: unknown, field: string) => RequestRecord['excludes'];
 
-/** The records of a demand. Throws MeteError; `field` begins the names of fields. */
+/**
+ * Checks a demand and returns its request records. Throws MeteError; `field` is the prefix of field names in errors.
+ */
 export function checkDemand(field: string, requests: unknown, compile: CompileConstraints): RequestRecord[] {
   if (Array.isArray(requests) && requests.length > MAX_REQUESTS) {
     throw exceeded(field, requests.length, MAX_REQUESTS, 'requests', 'combine equal tasks in one request with a count');
@@ -145,14 +147,14 @@ function checkUnique(field: string, id: string, ids: Set<string>): void {
   ids.add(id);
 }
 
-/** Requests are met in their order. */
+/** Checks that priorities do not rise along the list, because requests are served in their order. */
 function checkOrder(field: string, { priority = 0 }: RequestRecord, before: RequestRecord | undefined): void {
   if (before === undefined || priority <= (before.priority ?? 0)) return;
   const hint = 'state the most important request first';
   throw invalid(field, priority, 'it is higher than that of the request before', hint);
 }
 
-/** A copy by JSON, as in snapshots: later changes by the caller must have no effect. */
+/** Copies constraints through JSON, as a snapshot does, so that later changes by the caller have no effect. */
 function copyOf(field: string, constraints: unknown): unknown {
   if (constraints === undefined) return undefined;
   try {

@@ -1,4 +1,6 @@
-/** Stated demand as frameworks send it: its validation, which drivers share, and the allocator's format. */
+/**
+ * Validates the demand that frameworks send, and converts it to the allocator's format. Drivers use the same checks.
+ */
 import { invalid } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import type { DemandMessage, DemandRequestMessage } from '../../protocol/messages/demand.js';
@@ -11,7 +13,7 @@ import { checkDemand, type CompileConstraints } from './demand-checks.js';
 import type { DemandRequest } from '../model.js';
 
 export function requestFromMessage(request: DemandRequestMessage, field = 'request'): DemandRequest {
-  // Only the master's preemption uses the name.
+  // The name is dropped here, because only the master's preemption uses it.
   const { resources, count = 1, constraints, name: _name, ...more } = request;
   return {
     resources: quantitiesFromRecord(resources, `${field}.resources`),
@@ -21,14 +23,14 @@ export function requestFromMessage(request: DemandRequestMessage, field = 'reque
   };
 }
 
-/** What names a request in `/why`: its id, or else a hash of what its tasks need. */
+/** Returns the label of a request in `/why`: its id, or else a hash of what its tasks need. */
 export function labelOf({ id, resources, constraints, priority = 0 }: DemandRequest): string {
   return id ?? String(nameSalt(JSON.stringify([[...resources].sort(), constraints, priority])));
 }
 
 export type DemandByRole = ReadonlyMap<string, readonly DemandRequest[]>;
 
-/** Throws MeteError for invalid amounts. */
+/** Converts a demand message to requests by role. Throws MeteError for invalid amounts. */
 export function demandFromMessage(demand: DemandMessage): DemandByRole {
   const byRole = new Map<string, DemandRequest[]>();
   for (const role of Object.keys(demand)) {
@@ -40,7 +42,7 @@ export function demandFromMessage(demand: DemandMessage): DemandByRole {
   return byRole;
 }
 
-/** The calls that state a demand; REQUEST only with the capability DEMAND. */
+/** The calls that state a demand. REQUEST does so only if the framework has the capability DEMAND. */
 export type DemandCall = MessageOf<'SUBSCRIBE'> | MessageOf<'REVIVE'> | MessageOf<'REQUEST'>;
 
 const REPAIR_ROLE = 'add it to them, or leave it out';

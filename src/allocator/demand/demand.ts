@@ -1,7 +1,7 @@
 /**
  * Stated demand: the tasks that a framework waits for in a role (docs/internals/allocator/demand.md).
  *
- * The records count what has been offered; the engine has a copy of the numbers and decides with it.
+ * The request records count how many tasks are still wanted. The engine decides on a copy of these counts.
  */
 import { defined } from '../../base/defined.js';
 import { releaseRequestMask, maskOfRequest } from '../filters/exclusion-masks.js';
@@ -12,15 +12,15 @@ import type { ProgramRequest } from '../program/program.js';
 import { tierOf } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
 
-/** Stands for a resource that no agent has: no agent has so much of anything. */
+/** Replaces the need for a resource name that the engine does not know. No agent can satisfy this huge amount. */
 const NEVER = [0, 2 ** 60] as const;
 
-/** Whether the plan serves a request, instead of the engine. */
+/** Whether the scheduler serves this request, rather than the engine. */
 export function isPlanned({ identity }: RequestRecord): boolean {
   return identity !== undefined;
 }
 
-/** After a change of a client's demand. */
+/** Reports a change of a client's demand to the scheduler and the engine. */
 export function sendDemand(state: AllocatorState, client: Client): void {
   state.scheduler.touchClient(client);
   sendRequests(state, client);
@@ -43,8 +43,9 @@ function sendRequests(state: AllocatorState, client: Client): void {
 }
 
 /**
- * The tasks of each request that may be offered now: those with the priority of the client before an unmet gang, or the
- * gang alone while it `collects` them. Planned requests count only `withPlanned`: the engine does not serve them.
+ * Returns for each request how many tasks may be offered now. A request is open if it has the client's current priority
+ * and no unmet gang precedes it. The client's gang is open only if `collects` is set. Planned requests count only if
+ * `withPlanned` is set, because the engine does not serve them.
  */
 export function openTasks({ demand, gang, priority: own }: Client, collects: boolean, withPlanned = false): number[] {
   let isBeforeGang = true;
@@ -58,7 +59,7 @@ export function openTasks({ demand, gang, priority: own }: Client, collects: boo
   });
 }
 
-/** A request for an engine, with its wanted tasks and the mask of its exclusions. */
+/** Encodes a request for the engine. `constraint` is the number of its exclusion mask, or -1. */
 export function encodeRequest(
   encoding: Encoding,
   { resources }: RequestRecord,
@@ -82,20 +83,20 @@ export function setDeclined({ program }: AllocatorState, client: Client, hasDecl
   client.hasDeclined = hasDeclined;
 }
 
-/** Sends demands again that named unknown resources, if there are new kinds. */
+/** Sends demands that named unknown resources again, if the engine has learned new resource names since. */
 export function sendAwaiting(state: AllocatorState): void {
   for (const [client, kinds] of state.awaitingKinds) {
     if (kinds !== state.encoding.kindCount) sendRequests(state, client);
   }
 }
 
-/** Removes a client: its requests use no masks, and nothing is sent for it again. */
+/** Forgets the demand of a removed client: releases its exclusion masks, and stops waiting for new resource names. */
 export function dropDemand(state: AllocatorState, client: Client): void {
   state.awaitingKinds.delete(client);
   for (const request of client.demand ?? []) releaseRequestMask(state, request);
 }
 
-/** A request without internal fields. */
+/** Returns a copy of a request without its internal fields. */
 export function stateOf(record: RequestRecord): DemandState {
   const { resources, count, constraints, agentId, gang, near, priority, durationMs, id, wanted } = record;
   return { resources, count, ...defined({ constraints, agentId, gang, near, priority, durationMs, id }), wanted };
@@ -111,12 +112,15 @@ export function wantedTasksOf({ scheduler }: AllocatorState, client: Client): nu
   return sum;
 }
 
-/** The request at a position of the demand, or with this serial number in a queue. */
+/** Returns the request at this position of the demand or, if the client has a job queue, with this serial number. */
 export function requestAt({ scheduler }: AllocatorState, client: Client, index: number): RequestRecord {
   return scheduler.queues.byClient.get(client)?.bySerial.get(index) ?? client.demand![index]!;
 }
 
-/** The stated requests of a client, or those of its queue that have tasks, the highest priority first. `id` selects one of a queue. */
+/**
+ * Returns a client's stated requests. If the client has a job queue, returns the queue's requests that have tasks,
+ * highest priority first, or only the one with this `id`.
+ */
 export function requestsOf(
   { scheduler }: AllocatorState,
   client: Client,
@@ -130,8 +134,8 @@ export function requestsOf(
 }
 
 /**
- * Counts granted tasks: `tasks` has a number for each request from `at` on. The engine has counted them already.
- * Returns their sum.
+ * Subtracts granted tasks from the wanted tasks of the requests, as the engine has done in its copy. `tasks` has one
+ * count for each request, starting at `at`. Returns the sum of the counts.
  */
 export function countOffered(demand: readonly RequestRecord[], tasks: Float64Array, at: number): number {
   let sum = 0;

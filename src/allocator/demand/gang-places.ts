@@ -1,4 +1,4 @@
-/** Where the tasks of a gang fit: how many at once, on which value of an attribute. */
+/** Finds out whether all tasks of a gang fit at once, and on which value of its `near` attribute. */
 import { compareUtf8 } from '../../base/utf8.js';
 import type { Lot } from '../../resources/lot.js';
 import type { Resources } from '../../resources/resources.js';
@@ -10,18 +10,18 @@ import type { Client, RequestRecord } from '../model.js';
 import { barsOf, isOfferable, lacksOf } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 
-/** The places with one value of the attribute; without an attribute there is one value, the empty text. */
+/** How many tasks fit on the agents with one value of the `near` attribute. Without `near`, the only value is ''. */
 interface Places {
   readonly value: string;
-  /** Tasks for which resources are free. */
+  /** The number of tasks that fit into the free resources. */
   free: number;
-  /** Tasks that would fit if nothing was in use. */
+  /** The number of tasks that would fit if the agents were idle. */
   total: number;
 }
 
 /**
- * The value on which the wanted tasks fit together: with `isTotal` if nothing was in use, otherwise now. Of several the
- * one with the most free places, then the first in the order of bytes. Null: none.
+ * Returns a value of the `near` attribute whose agents can take all wanted tasks, or null if there is none. With
+ * `isTotal` the agents count as idle. Prefers the value with the most free places, then the first in byte order.
  */
 export function findPlaces(
   state: AllocatorState,
@@ -55,13 +55,13 @@ function placesOf(state: AllocatorState, client: Client, request: RequestRecord,
     if (places === undefined) byValue.set(value, (places = { value, free: 0, total: 0 }));
     places.free += tasksIn(agent.available);
     if (isTotal) places.total += tasksIn(agent.total);
-    // Without an attribute there are no other values to compare with.
+    // Without `near` there is only one value, so the search can stop once enough tasks fit.
     if (request.near === undefined && (isTotal ? places.total : places.free) >= request.wanted) break;
   }
   return byValue.values();
 }
 
-/** Whether the client may use a lot: by its reservation and the framework's capabilities. */
+/** Returns a test of whether the client may use a lot, given its reservation and the framework's capabilities. */
 function usableBy({ framework, role }: Client): (lot: Lot) => boolean {
   const refined = framework.capabilities.has('RESERVATION_REFINEMENT');
   return ({ descriptor }) => {

@@ -2,7 +2,7 @@
 import type { Gang } from '../model.js';
 
 export interface GangTable {
-  /** In the order in which they are considered. */
+  /** The waiting gangs, in the order in which runs consider them. */
   readonly queue: Set<Gang>;
   /** The gang that holds pieces between runs, and when it must give them back. */
   gathering: { readonly gang: Gang; readonly untilMs: number; readonly generation: number } | null;

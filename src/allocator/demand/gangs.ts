@@ -17,14 +17,17 @@ import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAll } from '../triggers.js';
 import type { Due } from '../filters/windows.js';
 
-/** How long a gang first gathers pieces; each time twice as long. */
+/** How long a gang may gather pieces on its first attempt. The time doubles after each timeout. */
 export const HOLD_MS = 1000;
 export const MAX_HOLD_MS = 30_000;
 
 /** The number of waiting gangs that a batch considers. */
 export const GANGS_PER_BATCH = 16;
 
-/** Updates the gang of a client after a change of its demand: the first request with wanted tasks, if it is one. */
+/**
+ * Updates a client's gang after a change of its demand. The client has a gang if its first request with wanted tasks is
+ * an unplanned gang request.
+ */
 export function refreshGang(state: AllocatorState, client: Client): void {
   const front = client.demand?.find(({ wanted }) => wanted > 0);
   const request = front?.gang === true && !isPlanned(front) ? front : undefined;
@@ -49,7 +52,7 @@ export function refreshGang(state: AllocatorState, client: Client): void {
   state.gangs.queue.add(gang);
 }
 
-/** Gives all pieces back; the gang waits. */
+/** Stops a gang from collecting and releases all its pieces. The gang stays in the queue. */
 export function stopGang(state: AllocatorState, gang: Gang): void {
   const { client, request, pieces } = gang;
   if (state.gangs.gathering?.gang === gang) state.gangs.gathering = null;
@@ -66,7 +69,9 @@ export function stopGang(state: AllocatorState, gang: Gang): void {
   sendDemand(state, client);
 }
 
-/** The agent is gone, or may not be offered: a gang that holds a piece of it must replace it. */
+/**
+ * Releases the gathering gang's piece on an agent that was removed, changed or disabled. Its tasks are wanted again.
+ */
 export function dropPiece(state: AllocatorState, agent: AgentRecord): void {
   const gang = state.gangs.gathering?.gang;
   const piece = gang?.pieces.get(agent.id);
@@ -82,13 +87,16 @@ function isActive({ role, framework }: Client): boolean {
   return role.frameworks.isActive(framework.id);
 }
 
-/** A batch considers the gangs that have waited longest, in each role those with the highest priority. */
+/** Marks the gangs that this batch considers: those that have waited longest, and within a role by priority. */
 export function makeGangsDue({ gangs }: AllocatorState): void {
   const waiting = [...gangs.queue].filter((gang) => !gang.collects && isActive(gang.client));
   for (const gang of byPriority(waiting).slice(0, GANGS_PER_BATCH)) gang.isDue = true;
 }
 
-/** Before a run over all agents: the first due gang that fits may collect, another one may start to gather. */
+/**
+ * Starts due gangs before a run over all agents. The first one that fits now starts to collect. An earlier one that
+ * would fit only on idle agents may start to gather, if no other gang is gathering.
+ */
 export function startGangs(state: AllocatorState): void {
   const { gangs, clockMs, generation } = state;
   const due = [...gangs.queue].filter((gang) => gang.isDue && !gang.collects && isActive(gang.client));
@@ -116,7 +124,7 @@ function collect(state: AllocatorState, gang: Gang, value: string): void {
   sendDemand(state, gang.client);
 }
 
-/** Keeps a granted piece back. */
+/** Adds granted resources to a gang's pieces, instead of offering them. */
 export function keepPiece(gang: Gang, agentId: string, resources: Resources, tasks: number): void {
   const known = gang.pieces.get(agentId);
   const sum = known === undefined ? resources : known.resources.plus(resources);
@@ -124,7 +132,7 @@ export function keepPiece(gang: Gang, agentId: string, resources: Resources, tas
   gang.heldTasks += tasks;
 }
 
-/** After a run: the offers of complete gangs. */
+/** Returns the offers of the gangs that became complete in this run. */
 export function completeGangs(state: AllocatorState): Offer[] {
   return [...state.gangs.queue].flatMap((gang) => {
     return gang.collects && gang.request.wanted === 0 ? offerGang(state, gang) : [];
@@ -148,8 +156,8 @@ function offerGang(state: AllocatorState, gang: Gang): Offer[] {
 }
 
 /**
- * After a run: incomplete gangs give back what they have, but for the one that gathers. Requests another run if there
- * are due gangs, or requests behind a complete one.
+ * Releases the pieces of incomplete gangs after a run, except those of the gathering gang. Triggers another run if
+ * gangs are still due, or if this run has left requests unexamined.
  */
 export function returnPieces(state: AllocatorState): void {
   const { gangs } = state;
@@ -163,8 +171,8 @@ export function returnPieces(state: AllocatorState): void {
 }
 
 /**
- * Releases what an incomplete gang holds if its time is over before a run. For an equally long pause, no gang may hold
- * resources.
+ * Releases the pieces of the gathering gang if its time has run out before this run. No gang may then gather for as
+ * long as this one was allowed to.
  */
 export function expireGathering(state: AllocatorState, { dueMs, generation }: Due): void {
   const { gangs } = state;

@@ -8,7 +8,10 @@
 import type { Client, DemandState, Gang, RoleClients } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
-/** More than any dominant share. Shares that differ by less than 10^-9 count as equal in ranks above 0. */
+/**
+ * The amount added to a share for each rank, which exceeds any dominant share. Because of rounding, shares that differ
+ * by less than 10^-9 count as equal in ranks above 0.
+ */
 const RANK = 2 ** 20;
 
 export function priorityOf({ demand }: { readonly demand: readonly DemandState[] | null }): number {
@@ -23,7 +26,7 @@ export function updatePriority({ rerankedRoles }: AllocatorState, client: Client
   rerankedRoles.add(client.role);
 }
 
-/** At the start of a run: sends the ranks of clients that have changed. */
+/** Recomputes the ranks in roles whose priorities have changed, and sends the changed ranks to the engine. */
 export function sendRanks(state: AllocatorState): void {
   for (const role of state.rerankedRoles) {
     const levels = [...new Set([...role.clients].map(({ priority }) => priority))].sort((a, b) => b - a);
@@ -42,12 +45,12 @@ export function sendRank({ program }: AllocatorState, { node, rank }: Client): v
   program.setNodeUsage(node.id, rank * RANK);
 }
 
-/** The share of a client, from that in the engine. */
+/** Removes the rank from a share that was read from the engine. */
 export function withoutRank(share: number, { rank }: Client): number {
   return share - rank * RANK;
 }
 
-/** The gangs in their order, but in each role those with the highest priority take the first places. */
+/** Sorts the gangs of each role by priority. Each role keeps the positions that its gangs have in the list. */
 export function byPriority(gangs: readonly Gang[]): readonly Gang[] {
   if (gangs.every(({ client }) => client.priority === 0)) return gangs;
   const ofRole = new Map<RoleClients, Gang[]>();

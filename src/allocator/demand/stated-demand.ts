@@ -12,16 +12,18 @@ import type { Client, DemandRequest, DemandState, RequestRecord } from '../model
 import type { AllocatorState } from '../state.js';
 
 export interface UnmetRequest {
-  /** Its index in the demand of the role. */
+  /** The index of the request in the role's demand. */
   readonly index: number;
   readonly request: DemandRequest;
-  /** The number of agents that its constraints admit. */
+  /** The number of agents that the request's constraints allow. */
   readonly agents: number;
-  /** The largest amount of each requested resource on one of these agents, in thousandths. */
+  /** The largest amount of each requested resource on any allowed agent, in thousandths. */
   readonly most: Quantities;
-  /** How many of its tasks fit at the same time, on agents that are near each other if it requires that. */
+  /**
+   * How many of the tasks fit at the same time. With `near`, this is the count for the best value of that attribute.
+   */
   readonly room: number;
-  /** None of these agents has the attribute `near`. */
+  /** Whether all allowed agents lack the attribute that `near` names. */
   readonly lacksNear: boolean;
 }
 
@@ -32,7 +34,7 @@ export interface Feasibility {
 }
 
 export interface StatedDemand {
-  /** Null: the framework states nothing. */
+  /** The stated requests, or null if the framework states no demand. */
   readonly requests: readonly DemandState[] | null;
   /** Whether this agent, if it were idle, could run a task of each request. False for gangs, which need more agents. */
   canRunOn(agentId: string): boolean;
@@ -40,7 +42,7 @@ export interface StatedDemand {
   compare(): Feasibility;
 }
 
-/** Bounds the time of one check; further requests are not checked. */
+/** Limits the comparisons of requests with agents in one check, to bound its time. Further requests are not checked. */
 const MAX_COMPARISONS = 100_000;
 
 interface Check {
@@ -50,12 +52,12 @@ interface Check {
   /** Tasks that fit, by the value of the attribute `near`. */
   readonly rooms: Map<string, number>;
   agents: number;
-  /** Whether one of these agents has the attribute `near`, if the request names one. */
+  /** Whether an allowed agent has the attribute that `near` names. Without `near`, any allowed agent counts. */
   hasPlace: boolean;
   isMet: boolean;
 }
 
-/** With an `id`, a queue shows only that request: it may have a hundred thousand. */
+/** Returns a client's demand. `id` selects one request of a job queue, which may have a hundred thousand. */
 export function demandIn(state: AllocatorState, client: Client, id?: string): StatedDemand {
   const requests = requestsOf(state, client, id);
   return {
@@ -65,7 +67,7 @@ export function demandIn(state: AllocatorState, client: Client, id?: string): St
   };
 }
 
-/** Null if the idle cluster could meet the request, with at most `maxPerAgent` of its tasks on one agent. */
+/** Describes why the idle cluster cannot meet a request with at most `maxPerAgent` tasks per agent; null if it can. */
 export function compareRequest(
   state: AllocatorState,
   role: string,

@@ -15,7 +15,7 @@ export interface OfferedResources {
   readonly planned?: PlannedOffer | undefined;
 }
 
-/** Counts the tasks that fit into the offers as offered, request by request; a gang only if all of its tasks do. */
+/** Subtracts the tasks that fit into the offers from the wanted tasks. A gang counts only if all its tasks fit. */
 export function countUnanswered(
   { agents }: AllocatorState,
   demand: readonly RequestRecord[],

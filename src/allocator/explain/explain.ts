@@ -1,4 +1,4 @@
-/** Explanations of a run: the engine's numbers with names. */
+/** Explains a run by translating the engine's recorded decisions from numbers to names. */
 import type { EngineFactory } from '../engine/engine.js';
 import { ExplainingVisit, type Reason, type Verdict } from '../engine/explaining-visit.js';
 import { TypeScriptEngine } from '../engine/typescript-engine.js';
@@ -10,18 +10,18 @@ export interface Asked {
   readonly agentId: string;
   readonly frameworkId: string;
   readonly role: string;
-  /** Whether it was for a guarantee that is not met, before fair shares. */
+  /** Whether the decision was made in the first stage, which serves unmet guarantees before fair shares. */
   readonly isForGuarantee: boolean;
   readonly reason: Reason;
 }
 
 export interface Explanation {
   readonly allocation: Allocation;
-  /** In the order of evaluation. Frameworks that are missing for an agent came after one that took everything. */
+  /** The decisions, in order. A framework has none for an agent if an earlier framework took all of that agent. */
   readonly asked: readonly Asked[];
 }
 
-/** The TypeScript engine, which records its decisions. */
+/** Returns a factory for a TypeScript engine that records its decisions in `verdicts`. */
 export function explainingEngine(verdicts: Verdict[]): EngineFactory {
   return (options) => new TypeScriptEngine(options, (...parts) => new ExplainingVisit(...parts, verdicts));
 }

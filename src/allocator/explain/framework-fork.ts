@@ -1,7 +1,7 @@
 /**
- * A fork of the engine that knows one framework and some agents, for `mete why` and for the trials of preemption. The
- * other frameworks and agents take part as sums, in quota and headroom, so the cost depends on the number of its agents
- * alone. The allocator's own engine is not involved.
+ * A fork of the engine that contains one framework and some agents, for `mete why` and for the trials of preemption.
+ * All other frameworks and agents appear only as sums, in quota consumption and headroom. So the cost depends only on
+ * the number of agents in the fork. The allocator's own engine is not changed.
  */
 import { describeBare } from '../../resources/descriptor.js';
 import { scalarLot } from '../../resources/lot.js';
@@ -34,17 +34,17 @@ import { type AllocatorState, newProgram, noConstraints, sendSettings } from '..
 export interface Waiting {
   readonly clients: readonly Client[];
   readonly agents: readonly AgentRecord[];
-  /** Filters that expire earlier have no effect. */
+  /** The time of the evaluation. Filters that expire before it are ignored. */
   readonly atMs: number;
-  /** Of a queue only this request is evaluated; absent: its first ones. */
+  /** The only request of a job queue to evaluate. If absent, the queue's first requests are evaluated. */
   readonly requestId?: string | undefined;
-  /** Null without quotas. */
+  /** The cluster's quota consumption and headroom, or null if no role has a quota. */
   readonly load: QuotaLoad | null;
 }
 
-/** What quotas are compared with, summed over all agents. */
+/** The quota consumption and the headroom of the whole cluster. */
 export interface QuotaLoad {
-  /** The numbers of kinds are those of this encoding. */
+  /** The encoding that assigns resource names to the positions of these vectors. */
   readonly encoding: Encoding;
   readonly consumed: Consumption;
   /** Free resources that guarantees may need. */
@@ -66,7 +66,7 @@ export function quotaLoadOf({ encoding, ledger, program, roleTree, scheduler }: 
     consumed.set(name, quotaValues.slice(0, kinds));
   }
 
-  // The engine's headroom lacks the free resources that are withheld.
+  // The engine's headroom excludes free resources that the scheduler withholds, so add them back.
   const headroom = quotaValues.slice(kinds);
   for (const [index, withheld] of scheduler.withheld) {
     const free = ledger.freeOn(index);
@@ -80,7 +80,7 @@ export function addGoverned(encoding: Encoding, resources: Resources, sign: 1 | 
   encoding.sumInto(resources, sign, new Float64Array(encoding.kinds), sum);
 }
 
-/** Replaces the quota of a role. */
+/** Returns the quota that a role has in the fork, given its real quota. */
 export type ChangedQuota = (quota: Quota, role: string) => Quota;
 
 /** How a fork differs from the allocator. */
@@ -88,14 +88,14 @@ export interface ForkOptions {
   readonly engine: EngineFactory;
   /** What is free on an agent; default: what is available now. */
   readonly freeOf?: (agent: AgentRecord) => Resources;
-  /** The number that determines an agent's turn in a cycle; default: its own. */
+  /** Returns the ordinal that determines an agent's turn in a cycle. The default is the agent's real ordinal. */
   readonly ordinalOf?: (agent: AgentRecord, at: number) => number;
   readonly changed?: ChangedQuota | undefined;
 }
 
 /**
- * A copy of the state with an engine of its own, which the caller closes. Numbers of clients and agents are places in
- * the lists of `waiting`. The clients have no demand yet.
+ * Returns a copy of the state with its own engine, which the caller must close. In that engine, clients and agents are
+ * numbered by their positions in the lists of `waiting`. The clients have no demand yet.
  */
 export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOptions): AllocatorState {
   const { engine, freeOf = (agent) => agent.available, ordinalOf = (agent) => agent.ordinal, changed } = options;
@@ -105,7 +105,7 @@ export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOp
   const program = newProgram(settings, state.encoding.kinds, () => state.encoding.kindNames());
   const encoding = new Encoding(program, state.sharedValues);
   const ledger = new EngineLedger(program, encoding.codec, state.clients);
-  // The same numbers as in the allocator's encoding, for the vectors of the load.
+  // Number the kinds as the allocator does, because the vectors of the quota load use those numbers.
   for (const name of state.encoding.kindNames()) encoding.kind(name);
   const minimums = { sets: [settings.minAllocatable], numbers: new Map<string, number>() };
   const constraints = noConstraints();
@@ -135,7 +135,7 @@ export function tryFramework(state: AllocatorState, waiting: Waiting, changed?: 
   return verdicts;
 }
 
-/** A cycle for each agent with the whole demand; in one cycle, the first agents would meet it. */
+/** Runs a separate cycle for each agent, each with the full demand. In one cycle, the first agents would use it up. */
 function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
   const { program, run } = copy;
   const demands = demandsFor(copy, waiting);
@@ -146,7 +146,7 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
   }
 }
 
-/** Returns a function that encodes requests for a fork. Their masks of exclusions follow those of the constraints. */
+/** Returns a function that encodes requests for a fork. Their exclusion masks are numbered after the clients' masks. */
 export function requestEncoder(
   { encoding, program }: AllocatorState,
   { clients, agents }: Waiting,
@@ -170,7 +170,7 @@ function demandsFor(copy: AllocatorState, waiting: Waiting): (ProgramRequest[] |
   });
 }
 
-/** The number of requests that stand for a whole queue. */
+/** The number of requests that are evaluated as a sample of a job queue. */
 const SAMPLED_REQUESTS = 10;
 
 /** The requests of a client's queue that are evaluated; null if it has no queue. */

@@ -1,7 +1,7 @@
 /**
- * Which clients are offered free resources before another one: those with a higher priority in the
- * same role, then those with a smaller share, past use included. Random
- * sorters have no order, and that of H-DRF depends on which resources are exhausted.
+ * Finds the clients that are offered free resources before a given client: those with a higher priority in the same
+ * role, then those with a smaller share, including past use. Random sorters and H-DRF give no result: the former have
+ * no fixed order, and the order of H-DRF depends on which resources are exhausted.
  */
 import { compareUtf8 } from '../../base/utf8.js';
 import { NodeState } from '../engine/opcodes.js';
@@ -13,7 +13,7 @@ import { type TreeNode, VIRTUAL_LEAF } from '../roles/sorter-tree.js';
 import type { AllocatorState } from '../state.js';
 
 export interface Precedence {
-  /** Dominant share of the role by weight, past use included. */
+  /** The role's weighted dominant share, including past use. */
   readonly share: number;
   /** Other roles with active frameworks that come first, smallest share first within each level of the role tree. */
   readonly roles: readonly { readonly role: string; readonly share: number }[];

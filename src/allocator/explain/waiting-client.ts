@@ -1,13 +1,13 @@
-/** What a framework waits for in a role, and where: for forecasts, which simulate the rest. */
+/** A view of what a framework waits for in a role, and which agents suit it. Forecasts use it as their input. */
 import { requestsOf } from '../demand/demand.js';
 import type { DemandState, FrameworkRecord, RequestRecord } from '../model.js';
 import { barsOf, isOfferable, lacksOf } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 
 export interface WaitingClientView {
-  /** The requests that it has stated; null if it states nothing. */
+  /** The framework's stated requests, or null if it states no demand. */
   readonly demand: readonly DemandState[] | null;
-  /** Whether it may be offered the agent, for one of these requests or in general, whatever is free there. */
+  /** Whether the framework may be offered the agent, in general or for one request. Free resources are ignored. */
   suits(agentId: string, request?: number): boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Why many clients are not offered agents, for metrics. Clients that differ in nothing that could matter are evaluated
- * together, and only some agents, evenly distributed. So the cost depends neither on the size of the cluster nor on the
- * number of clients.
+ * Estimates for metrics why many clients are not offered agents. Equivalent clients are evaluated as one group, and
+ * only on an evenly spaced sample of agents. So the cost of the evaluation grows neither with the size of the cluster
+ * nor with the number of clients.
  */
 import { topLevelRole } from '../../resources/role-name.js';
 import { quotaLoadOf } from './framework-fork.js';
@@ -19,15 +19,13 @@ export interface WaitingClient {
   readonly role: string;
 }
 
-/** Clients, and the verdicts that hold for each of them. */
+/** A group of equivalent clients, and the verdicts that apply to each of them. */
 export interface WaitSample<C extends WaitingClient> {
   readonly clients: readonly C[];
   readonly verdicts: readonly WaitVerdict[];
 }
 
-/**
- * Evaluates the groups of the first clients; the others have no sample. Yields null where the caller can pause, too.
- */
+/** Yields a sample for each group of equivalent clients. Clients beyond the first `MAX_GROUPS` groups get none. */
 export function* sampleWaiting<C extends WaitingClient>(
   state: AllocatorState,
   clients: readonly C[],
@@ -63,7 +61,10 @@ function groupsOf<C extends WaitingClient>(state: AllocatorState, clients: reado
   return [...groups.values()];
 }
 
-/** Everything that affects which agents a client can be offered. Offer filters and demands are rarely equal. */
+/**
+ * Returns a key that is equal for clients that can be offered the same agents. A client with filters or stated demand
+ * gets a key of its own, because these are rarely equal.
+ */
 function traitsOf({ clients, roleTree }: AllocatorState, client: Client): string {
   const { index, framework, role, demand } = client;
   if (clients.mayHaveFilters(client) || demand !== null) return String(index);

@@ -1,7 +1,7 @@
 /**
- * Why a framework is not offered the agents: one reason for each agent. The reasons are those of the engine for a
- * framework that is alone (framework-fork.ts). Where quota leaves it nothing, the evaluation is repeated without
- * limits, then without guarantees, to find which of them it is.
+ * Explains why a framework is not offered agents, with one reason for each agent. The reasons are the engine's
+ * decisions on a fork that contains only this framework (framework-fork.ts). If quota may be the cause, the evaluation
+ * is repeated without limits, and then without any quota, to tell limits from guarantees.
  */
 import { groupBy } from '../../base/group-by.js';
 import { NO_LIMITS } from '../../resources/limits.js';
@@ -60,23 +60,23 @@ export const WAIT_REASONS = [
 ] as const;
 export type WaitReason = (typeof WAIT_REASONS)[number];
 
-/** What stands between an agent and an offer to the framework. */
+/** The reason why one agent is not offered to the framework. */
 export interface WaitVerdict {
   readonly agentId: string;
   /** The role that is closest to an offer. */
   readonly role: string;
   readonly reason: WaitReason;
-  /** When the filters that cover the free resources end, with `refused`. */
+  /** With the reason `refused`: when the filters that cover the free resources expire. */
   readonly untilMs: number | null;
-  /** The missing capability, with `capability`. */
+  /** With the reason `capability`: the name of the missing capability. */
   readonly capability: string | null;
   /** The free resources that the role may use. */
   readonly free: Resources;
 }
 
 /**
- * One verdict for each agent, in the order of their addition, in steps of some agents so that the caller can pause in
- * between. Ends early if the framework is removed. REQUIRES: it is a client of each of the roles.
+ * Yields one verdict for each agent, in order of addition and in chunks, so that the caller can pause between them.
+ * Ends early if the framework is removed. REQUIRES: the framework is a client of each of the roles.
  */
 export function* explainWaiting(
   state: AllocatorState,
@@ -104,7 +104,7 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
     }),
   );
 
-  // While a job waits, most agents have too little for it. That needs no engine.
+  // While a job waits, most agents have too few free resources for it. Find those agents without running the engine.
   const [only] = waiting.requestId !== undefined && queued.size === 1 ? queued : [];
   const isLacking = only === undefined ? () => false : lackTest(state, ...only);
   const lacking = waiting.agents.map(isLacking);
@@ -117,7 +117,7 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
   const isHeld = heldForPlans(state);
   return waiting.agents.map((agent, at) => {
-    // Agents with free resources are not considered at all when no client waits for anything.
+    // The engine has no decision for an agent if nothing is free on it, or if no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
     const { client, reason } = (lacking[at]! ? tooLittle : byAgent.get(agent)) ?? {
       client: waiting.clients[0]!,
@@ -133,7 +133,9 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   });
 }
 
-/** Tests whether the client could use all that is free on an agent, and that is too little for each of the requests. */
+/**
+ * Returns a test that is true if the client may use all of an agent's free resources, but no request fits into them.
+ */
 function lackTest(
   state: AllocatorState,
   { framework, role }: Client,
@@ -175,7 +177,7 @@ const REASONS: Readonly<Record<Reason, WaitReason>> = {
   capabilities: 'capability',
 };
 
-/** Reasons that a quota can cause. */
+/** The reasons that may really be caused by a quota. */
 const SHORT: ReadonlySet<WaitReason | undefined> = new Set(['minimum', 'demand', 'reserved']);
 
 function reasonsOf(state: AllocatorState, waiting: Waiting): (Found | undefined)[] {
@@ -195,7 +197,7 @@ function reasonsOf(state: AllocatorState, waiting: Waiting): (Found | undefined)
   });
 }
 
-/** For each agent the decision on the client that is closest to an offer. */
+/** Returns for each agent the client that is closest to an offer, with its reason. */
 function closest({ clients, agents }: Waiting, verdicts: readonly Verdict[]): (Found | undefined)[] {
   const best = new Array<Found | undefined>(agents.length).fill(undefined);
   for (const verdict of verdicts) {
@@ -240,7 +242,10 @@ function filtersOf({ filters }: AllocatorState, { clients, atMs }: Waiting): Fil
   );
 }
 
-/** When the last filter ends that covers the free resources, or a part of them that a quota leaves. */
+/**
+ * Returns when the last filter that covers the free resources expires. If none covers them all, all filters count,
+ * because a quota may have reduced the offer to a part of them.
+ */
 function refusedUntil(filters: readonly FilterRecord[], free: Resources): number | null {
   if (filters.length === 0) return null;
   const covering = filters.filter(({ resources }) => resources.contains(free));

@@ -1,8 +1,9 @@
 /**
- * Expiries in buckets of the same deadline, earliest first, in a binary heap of (deadline, generation).
+ * The deadlines of offer filters. Filters with the same deadline and generation share a bucket, and the buckets are in
+ * a binary heap, earliest first.
  *
- * The generation of a bucket is the number of batch timers set before its creation. Timers fire by deadline, then by
- * creation: of the expiries at the time of a batch, those of an earlier generation than the batch's timer go first.
+ * The generation of a bucket is the number of batch timers that were set before its creation. Timers fire in order of
+ * deadline, then of creation. So a bucket that is due together with a batch expires first if its generation is earlier.
  */
 import { Heap } from '../../base/heap.js';
 
@@ -10,7 +11,7 @@ export interface Bucket {
   readonly id: number;
   readonly deadlineMs: number;
   readonly generation: number;
-  /** The first entry in its chain of filters, or -1. */
+  /** The first entry in the bucket's chain of filters, or -1. */
   first: number;
   /** Number of filters that have not ended. */
   live: number;
@@ -21,7 +22,7 @@ export class Deadlines {
   private readonly byId: (Bucket | undefined)[] = [];
   private readonly latest = new Map<number, Bucket>();
   private readonly freeIds: number[] = [];
-  /** The last result of `bucketFor`: offers are declined in groups. */
+  /** The last result of `bucketFor`. It is cached because offers are usually declined in groups. */
   private recent: Bucket | null = null;
   private emptied = 0;
 
@@ -43,7 +44,7 @@ export class Deadlines {
     return this.byId[id]!;
   }
 
-  /** Empties the chains of all buckets, to link their filters again. */
+  /** Empties the chains of all buckets, so that the caller can link the filters again. */
   unlink(): void {
     for (const bucket of this.byId) {
       if (bucket === undefined) continue;

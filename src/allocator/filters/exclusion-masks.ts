@@ -7,7 +7,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
-/** So many masks outlive their requests: the same constraints often return, and a new mask evaluates every agent. */
+/** How many unused masks are kept. The same constraints often return, and building a mask evaluates every agent. */
 const UNUSED_MASKS = 64;
 
 /** Adds a mask and returns its number. */
@@ -17,7 +17,7 @@ function addMask({ constraints }: AllocatorState, excludes: (agent: AgentRecord)
   return number;
 }
 
-/** Sends the exclusions of all agents in a mask. With `agentId`, it admits no other agent. */
+/** Sends a whole mask to the engine. With `agentId`, all other agents are excluded without being evaluated. */
 function sendMask({ constraints, agents, program }: AllocatorState, number: number, agentId?: string): void {
   const excludes = constraints.masks[number]!;
   program.excludeAll(number);
@@ -35,7 +35,7 @@ export function isExcluded(client: Client, agent: AgentRecord): boolean {
   return client.framework.constraints!.isAgentExcluded(client.role.name, agent);
 }
 
-/** The mask of the client's offer constraints, which is sent if they have changed; -1 without constraints. */
+/** Returns the mask of a client's offer constraints, or -1 if it has none. Sends the mask if they have changed. */
 export function sendClientMask(state: AllocatorState, client: Client): number {
   const { numbers } = state.constraints;
   const { framework, role } = client;
@@ -60,8 +60,8 @@ export function releaseClientMask(state: AllocatorState, client: Client): void {
 }
 
 /**
- * The mask of a request; -1 if it admits all agents. `value` is the value of the attribute `near` that its gang has
- * chosen. Requests with equal constraints share a mask.
+ * Returns the mask of a request, or -1 if the request allows all agents. `value` is the value of the `near` attribute
+ * that its gang has chosen. Requests with equal constraints share a mask.
  */
 export function maskOfRequest(state: AllocatorState, request: RequestRecord, value: string): number {
   const { excludes, constraints, agentId, near } = request;
@@ -100,7 +100,7 @@ export function releaseRequestMask(state: AllocatorState, request: RequestRecord
   }
 }
 
-/** The value of an agent's attribute as text; null if it has none. `hostname` is its host by default. */
+/** Returns an agent's attribute as text, or null if it is missing. `hostname` defaults to the agent's hostname. */
 export function attributeValue(agent: AgentRecord, name: string): string | null {
   const attribute = agent.attributes.find((one) => one.name === name);
   if (attribute === undefined) return name === 'hostname' ? agent.hostname : null;
@@ -108,7 +108,7 @@ export function attributeValue(agent: AgentRecord, name: string): string | null 
   return attribute.type === 'SCALAR' ? String(attribute.value) : attribute.ranges.join();
 }
 
-/** Evaluates all constraints on an agent that is new or has new attributes. Engines need masks without gaps. */
+/** Updates all masks for an agent that is new or has changed. Freed masks are included, as engines allow no gaps. */
 export function sendConstraintsOn(state: AllocatorState, agent: AgentRecord): void {
   state.constraints.masks.forEach((excludes, number) => {
     state.program.setExcluded(number, agent.index, excludes?.(agent) ?? false);

@@ -10,7 +10,7 @@
  * before the oldest live entry can be reused at once, and the store rarely gets full.
  */
 
-/** Refusal, client, bucket, and the next entry in each chain. */
+/** An entry has six columns: its refusal, client and bucket, and the next entry in each of its three chains. */
 const COLUMNS = 6;
 const CLIENT = 1;
 const BUCKET = 2;
@@ -23,7 +23,7 @@ const PAGE_ENTRIES = 1 << PAGE_BITS;
 /** Unused pages that are kept beyond those that a call needs. */
 const SPARE_PAGES = 16;
 
-/** The numbers of entries grow until a restart, and must fit 32 bits. */
+/** Entry numbers keep growing until `restart` is called. This limit keeps them within 32 bits. */
 const MAX_ENTRY = 2 ** 30;
 
 /** The position of an entry in its page. */
@@ -35,7 +35,7 @@ function startOf(entry: number): number {
 export const Chain = { CLIENT: 0, REFUSAL: 1, BUCKET: 2 } as const;
 export type ChainName = (typeof Chain)[keyof typeof Chain];
 
-/** Ended filters in columns, few enough to stay in the cache. */
+/** A reusable buffer for a group of ended filters. It is small enough to stay in the CPU cache. */
 export class EndedFilters {
   count = 0;
   readonly refusals = new Int32Array(512);
@@ -47,7 +47,7 @@ export class FilterStore {
   private capacity = SMALLEST;
   /** The first entry of the first page. A chain ends at any lower number. */
   firstEntry = 0;
-  /** All entries before it have ended. */
+  /** All entries before this one have ended. */
   oldestEntry = 0;
   nextEntry = 0;
   live = 0;
@@ -57,7 +57,7 @@ export class FilterStore {
     return this.capacity - (this.nextEntry - this.oldestEntry);
   }
 
-  /** Whether these entries do not fit, while most of the present ones have ended. */
+  /** Whether `restart` is due: entry numbers have run out, or the new entries do not fit while most have ended. */
   needsRestart(entries: number): boolean {
     return this.nextEntry > MAX_ENTRY || (this.room < entries && this.live * 2 < this.nextEntry - this.oldestEntry);
   }
@@ -75,7 +75,10 @@ export class FilterStore {
     this.pages = pages.slice(count).concat(pages.slice(0, count));
   }
 
-  /** Adds an entry at the beginning of its three chains; `of…` are their former beginnings. REQUIRES: `reserve`. */
+  /**
+   * Adds an entry at the head of its three chains, and returns its number. `ofClient`, `ofRefusal` and `ofBucket` are
+   * the former heads. REQUIRES: `reserve` has made room.
+   */
   add(refusal: number, client: number, bucket: number, ofClient: number, ofRefusal: number, ofBucket: number): number {
     const entry = this.nextEntry++;
     const at = startOf(entry);
@@ -100,7 +103,7 @@ export class FilterStore {
     if (pages.length > needed + SPARE_PAGES) pages.length = needed + SPARE_PAGES;
   }
 
-  /** Empties the store, with room for twice the live entries; returns the old one. */
+  /** Empties the store, with room for twice its live entries. Returns a store with the old content. */
   restart(): FilterStore {
     const old = Object.assign(new FilterStore(), this);
     Object.assign(this, new FilterStore());
@@ -119,7 +122,10 @@ export class FilterStore {
     this.live--;
   }
 
-  /** Ends the live entries of a bucket's chain from `first` on, until `ended` is full. Returns the next entry. */
+  /**
+   * Ends the live entries of a bucket's chain, starting at `first`, and lists them in `ended` until that is full.
+   * Returns the entry at which to continue.
+   */
   endInBucket(first: number, ended: EndedFilters): number {
     const { refusals, clients } = ended;
     let entry = first;

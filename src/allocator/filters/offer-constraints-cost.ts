@@ -22,21 +22,21 @@ const EMPTY_WIDTH = 4;
 const RUNE_FIRST = 8;
 const RUNE_LAST = 11;
 
-/** The failure, the match and the loop that searches. */
+/** The instructions that every program has: for failure, for a match, and for the search loop. */
 const FIXED = 4;
-/** The largest code points of one to four bytes. */
+/** The largest code points that UTF-8 encodes in one, two, three and four bytes. */
 const LARGEST = [0x7f, 0x7ff, 0xffff, 0x10ffff];
 
 const HEADER_BYTES = 416;
 const INSTRUCTION_BYTES = 8;
 
-/** How many instructions RE2 can make when given `maxMemBytes`; 0 or less: no bound. */
+/** Returns how many instructions RE2 can compile within `maxMemBytes`. A value of 0 or less means no limit. */
 export function instructionBudget(maxMemBytes: number): number {
   if (maxMemBytes <= 0) return Infinity;
   return Math.max(0, Math.floor(((maxMemBytes * 2) / 3 - HEADER_BYTES) / INSTRUCTION_BYTES));
 }
 
-/** Instructions of the program that RE2 would make of an expression. */
+/** Estimates the number of instructions that RE2 would compile the expression to. */
 export function programSize(regex: RE2JS): number {
   const { prog } = regex.re2() as { readonly prog: { readonly inst: readonly Instruction[] } };
   return prog.inst.reduce((size, instruction, index) => size + sizeOf(instruction, index), FIXED);
@@ -44,12 +44,15 @@ export function programSize(regex: RE2JS): number {
 
 function sizeOf({ op, out, arg, runes }: Instruction, index: number): number {
   if (op >= RUNE_FIRST && op <= RUNE_LAST) return runes.length === 1 ? bytesOf(runes[0]!) : classSize(runes);
-  // Alternatives cost nothing by themselves, repetitions do.
+  // A branch counts only if it jumps backwards, as in a repetition. Plain alternatives cost nothing.
   if (op === ALT || op === ALT_MATCH) return out <= index || arg <= index ? 1 : 0;
   return op === CAPTURE || op === EMPTY_WIDTH ? 1 : 0;
 }
 
-/** A class: one instruction for the first bytes of each range by length, and shared ones for the bytes that follow. */
+/**
+ * Estimates the size of a character class. Each range needs one instruction for each UTF-8 length that it spans. The
+ * instructions for continuation bytes are shared by all ranges.
+ */
 function classSize(ranges: ArrayLike<number>): number {
   let size = 0;
   let longest = 1;

@@ -39,7 +39,7 @@ export interface OfferConstraintsFilter {
 export const DEFAULT_RE2_MAX_MEM_BYTES = 4096;
 export const DEFAULT_RE2_MAX_PROGRAM_SIZE = 100;
 
-/** A predicate on a text; ABSENT and OTHER stand for "there is none" and "it is not text". */
+/** A predicate on an attribute, with its results if the attribute is absent, is not text, or is text. */
 interface Predicate {
   readonly ofAbsent: boolean;
   readonly ofOther: boolean;
@@ -76,8 +76,8 @@ export function compileOfferConstraints(json: unknown, limits: OfferConstraintLi
 }
 
 /**
- * Compiles the constraints of one role (the JSON of RoleConstraints). Returns whether they exclude an agent. Throws as
- * `compileOfferConstraints`; `field` begins the names of fields.
+ * Compiles the constraints of one role (the JSON of RoleConstraints) to a function that says whether they exclude an
+ * agent. Throws the same errors as `compileOfferConstraints`; `field` is the prefix of field names in them.
  */
 export function compileRoleConstraints(
   json: unknown,
@@ -88,7 +88,7 @@ export function compileRoleConstraints(
   return (agent) => isExcludedBy(groups, agent);
 }
 
-/** `compileRoleConstraints` with these limits. */
+/** Returns `compileRoleConstraints` bound to these limits. */
 export function constraintCompiler(
   limits: OfferConstraintLimits | undefined,
 ): (json: unknown, field: string) => (agent: ConstrainedAgent) => boolean {
@@ -234,7 +234,7 @@ function onlyField(value: unknown, field: string, known: readonly string[]): [st
   return entries[0]!;
 }
 
-/** A non-empty list. */
+/** Checks that a value is a non-empty list, and returns it. */
 function listOf(value: unknown, field: string, hintEmpty: string): readonly unknown[] {
   if (!Array.isArray(value)) {
     throw invalid(field, value, value === undefined ? 'it is missing' : 'it is not a list', 'give a list');
@@ -243,7 +243,7 @@ function listOf(value: unknown, field: string, hintEmpty: string): readonly unkn
   return value as readonly unknown[];
 }
 
-/** A JSON object, with no fields but `known` if that is given. */
+/** Checks that a value is a JSON object, and returns it. If `known` is given, other fields are rejected. */
 function objectOf(value: unknown, field: string, known?: readonly string[]): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw invalid(field, value, value === undefined ? 'it is missing' : 'it is not an object', 'give a JSON object');

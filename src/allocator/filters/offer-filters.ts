@@ -1,8 +1,8 @@
 /**
  * Offer filters: resources that clients declined, by agent, with their expiry.
  *
- * The engine's ledger has the refusals: resources on an agent, and the clients that declined exactly them. This module
- * manages the lifetimes of their filters, by number. The filters of one call share the record of their deadline.
+ * The engine's ledger stores the refusals. A refusal is a set of resources on an agent, with the clients that declined
+ * exactly these. This module tracks when each filter ends. Filters with the same deadline share one bucket.
  */
 import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns, AgentRef } from '../agents/agent-columns.js';
@@ -23,14 +23,14 @@ export interface FilterRecord {
   generation: number;
 }
 
-/** The generation of the filters that stand for optimistic offers. They have no deadline, and are in no snapshot. */
+/** The generation that marks filters for optimistic offers. These filters never expire, and snapshots omit them. */
 const HELD = -1;
 
 export class OfferFilters {
   private readonly store = new FilterStore();
   private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
-  /** By refusal: the first entry in its chain of filters, and the number of those that have not ended. */
+  /** For each refusal, the first entry in its chain of filters, and the number of its live filters. */
   private readonly refusals = { firstFilter: new Int32Array(0), filters: new Int32Array(0) };
 
   constructor(
@@ -62,7 +62,10 @@ export class OfferFilters {
     return clients;
   }
 
-  /** Records the filters that the engine has added for `count` clients. Their refusals (-1: none) begin at `from`. */
+  /**
+   * Records the filters that the engine has added for `count` clients. Their refusal numbers start at `refusals[from]`;
+   * -1 means that no filter was added.
+   */
   record(
     refusals: Float64Array,
     from: number,
@@ -80,7 +83,7 @@ export class OfferFilters {
     }
   }
 
-  /** REQUIRES: the store has room. */
+  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room. */
   private link(refusal: number, client: number, bucket: Bucket): void {
     const { clients, store, refusals } = this;
     if (refusal >= refusals.filters.length) {
@@ -97,7 +100,7 @@ export class OfferFilters {
     bucket.live++;
   }
 
-  /** If these entries do not fit, drops the ended entries of the store if they are the majority, and enlarges it. */
+  /** Makes room for new entries. If the store is full and most of its entries have ended, it is compacted first. */
   private makeRoom(entries: number): void {
     const { store } = this;
     store.trim();
@@ -132,7 +135,7 @@ export class OfferFilters {
     this.release(refusal, client);
   }
 
-  /** Completes the end of a filter that has left the store. */
+  /** Reports an ended filter to the engine, and updates the counts of live filters. */
   private release(refusal: number, client: number): void {
     this.ledger.program.endFilter(refusal, client);
     this.clients.filters[client]!--;
@@ -180,7 +183,7 @@ export class OfferFilters {
     if (filters[index] === 0) firstFilter[index] = -1;
   }
 
-  /** Replaces the filter for what a client has in optimistic offers of an agent. */
+  /** Replaces the filter that covers the resources of an agent that a client already has in optimistic offers. */
   setHeld(client: Client, agent: AgentRef, resources: Resources): void {
     this.dropGeneration(agent, HELD, client);
     if (!resources.isEmpty) this.add(client, agent, resources, Infinity, HELD);

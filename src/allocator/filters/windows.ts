@@ -1,6 +1,6 @@
 /**
- * The library's option `firstOffers`: limits the agents that a client is offered just after it revived offers
- * (docs/internals/allocator/filters.md). A master, which knows how frameworks respond, sets the limits itself.
+ * Implements the library's option `firstOffers`. A window limits how many agents a client is offered just after it
+ * revives offers (docs/internals/allocator/filters.md). A master does not use windows: it sets the limits itself.
  *
  * A framework that revives offers usually has a task or two. Without a window it would be offered every agent with free
  * resources, and decline nearly all. So it gets a few agents first, and others are offered the rest. The window grows
@@ -13,13 +13,13 @@ import type { EngineProgram } from '../program/program.js';
 export interface WindowedClient {
   readonly index: number;
   readonly framework: { readonly id: string };
-  /** Agents that may be offered until the window grows; 0: no window. */
+  /** The number of agents that may be offered until the window grows. 0 means that the client has no window. */
   windowSize: number;
-  /** Remaining agents; -1: unlimited. */
+  /** How many more agents the client may be offered. -1 means no limit. */
   room: number;
 }
 
-/** When a window grows; generations are those of filters. */
+/** The timer at which a window grows. deadlines.ts explains generations. */
 export interface Growing {
   readonly deadlineMs: number;
   readonly generation: number;
@@ -55,16 +55,16 @@ export const GROW_MS = 20;
 
 export const GROWTH = 4;
 
-/** A window that is due for this time is removed: the caller does not use the deadlines. */
+/** A window is removed if it is this long overdue, because the caller evidently ignores `nextDeadlineMs`. */
 const LATE_MS = 500;
 
 /** A window that would grow to this multiple of its initial size is removed. */
 export const WINDOW_END = GROWTH ** 4;
 
 export class OfferWindows<Client extends WindowedClient> {
-  /** Windows that a run has seen. All wait equally long, so the first expires first. */
+  /** The windows whose timer is running. All timers are equally long, so the map is in order of deadline. */
   readonly growing = new Map<Client, Growing>();
-  /** Windows that no run has seen yet. Their time has not started. */
+  /** The windows that were opened since the last run. Their timers have not started yet. */
   readonly fresh = new Set<Client>();
 
   /** `first`: the initial size of a window; Infinity: no windows. */
@@ -81,17 +81,17 @@ export class OfferWindows<Client extends WindowedClient> {
     this.give(client, Math.max(this.first, client.windowSize), program);
   }
 
-  /** Closes the window of a client without demand. */
+  /** Closes a client's window, if it has one. */
   close(client: Client, program: EngineProgram): void {
     if (client.windowSize > 0) this.drop(client, program);
   }
 
-  /** Sends pending changes to the engine. */
+  /** Sends a client's grant limit to the engine, if it has one. */
   send({ index, room }: Client, program: EngineProgram): void {
     if (room >= 0) program.setRoom(index, room);
   }
 
-  /** Starts the time of new windows after a run. */
+  /** Starts the timers of new windows after a run. */
   begin({ clockMs, generation }: Surroundings): void {
     for (const client of this.fresh) this.growing.set(client, { deadlineMs: clockMs + GROW_MS, generation });
     this.fresh.clear();
@@ -104,9 +104,9 @@ export class OfferWindows<Client extends WindowedClient> {
   }
 
   /**
-   * Grows the windows that are due by one step, even if this is late: a busy caller has yet to process the responses to
-   * the first offers. Those of `awaited` frameworks keep their size until the next step. Returns whether a client had
-   * used up its window: there may be more offers for it.
+   * Grows each due window by a single step, even if several are overdue, because a busy caller has yet to process the
+   * responses to the first offers. Windows of `awaited` frameworks keep their size until the next step. Returns whether
+   * a client had used up its window, in which case another run may have offers for it.
    */
   grow({ dueMs, generation }: Due, now: Surroundings, awaited: AwaitedFrameworks): boolean {
     let any = false;

@@ -20,7 +20,7 @@ export interface ChosenEngine {
   readonly reasons: readonly string[];
 }
 
-/** Loaded addons by the path in METE_ADDON: a search takes longer than creating an engine. */
+/** Caches loaded addons by the value of METE_ADDON, because finding the addon takes longer than creating an engine. */
 const loads = new Map<string | undefined, AddonLoad>();
 
 function loadOnce(): AddonLoad {

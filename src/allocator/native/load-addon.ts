@@ -11,7 +11,10 @@ import { errorMessage } from '../../base/errors.js';
 import { Op } from '../engine/opcodes.js';
 import { findPackageFolder } from '../../base/package-folder.js';
 
-/** For src/containers/folders, on Linux. Each of `paths` ends with NUL; relative ones begin at the open folder `root`. */
+/**
+ * The addon's file system calls, which src/containers/folders uses on Linux. Each path in `paths` ends with NUL.
+ * Relative paths start at the open directory `root`.
+ */
 export interface FileCalls {
   /** Writes five numbers for each path that exists: its inode, ctime, mtime, size and mode. Returns 0. */
   readonly stampFiles: (root: number, paths: Uint8Array, stamps: Float64Array) => number;
@@ -36,7 +39,7 @@ export interface NativeAddon extends Partial<FileCalls> {
   readonly version: string;
   /** The last known opcode plus one. */
   readonly operations: number;
-  /** The twin of `mix32` in src/base/mix32.ts; takes any number modulo 2^32. */
+  /** The C++ version of `mix32` in src/base/mix32.ts. It takes any number modulo 2^32. */
   readonly mix32: (value: number) => number;
   /** Creates an engine; for the arguments see `EngineOptions`. */
   readonly createEngine: (
@@ -68,8 +71,8 @@ export interface NativeFunctions {
   /** Runs a program, and returns the length of its output. The output replaces the program in `ops` if it fits. */
   readonly apply: (ops: Float64Array, length: number) => number;
   /**
-   * Applies a program, runs a cycle, and copies its grants into the buffers. Returns their number, or -1 - number if they
-   * do not fit.
+   * Applies a program, runs a cycle, and copies the grants into the buffers. Returns the number of grants, or -1 minus
+   * that number if they do not fit.
    */
   readonly cycle: (run: number, allAgents: boolean, grants: Int32Array, ops: Float64Array, length: number) => number;
   /** Copies the grants of the last cycle again, and returns their number. */
@@ -90,7 +93,7 @@ export type AddonLoad =
   { readonly addon: NativeAddon; readonly path: string } | { readonly reasons: readonly string[] };
 
 export interface AddonLoadOptions {
-  /** The package's folder; by default that of this file, where METE_ADDON applies, too. */
+  /** The package's folder. The default is the folder of this package; only then is METE_ADDON used. */
   readonly root?: string;
   /** Loads only this file. */
   readonly path?: string | undefined;
@@ -124,7 +127,7 @@ function candidates(root: string): string[] {
   return [...built.filter((path) => existsSync(path)), ...prebuilt];
 }
 
-/** The addon, or the error as text that follows the file name. */
+/** Returns the loaded addon, or an error text that is meant to follow the file's name. */
 function tryLoad(root: string, path: string, version: string): NativeAddon | string {
   let addon: Partial<NativeAddon> | undefined;
   try {
@@ -158,7 +161,7 @@ function versionIn(folder: string): string {
   }
 }
 
-/** Prints paths below the package relative to it. */
+/** Makes a path relative to the package's folder if it is inside that folder. */
 function shorten(root: string, path: string): string {
   const inside = relative(root, path);
   return inside.startsWith('..') ? path : inside;

@@ -16,7 +16,7 @@ export class NativeEngine implements AllocationEngine {
   readonly kinds: number;
   ops = new Float64Array(OPS_CAPACITY);
   grants = new Int32Array(256 * GRANT_STRIDE);
-  /** `ops` if the output of a program was short enough for it, otherwise `output`. */
+  /** The buffer with the latest output: `ops` if the output fitted there, otherwise `output`. */
   amounts = this.ops;
   private output = new Float64Array(1024);
   private readonly native: NativeFunctions;

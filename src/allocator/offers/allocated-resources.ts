@@ -1,4 +1,4 @@
-/** Allocated resources: operations on an allocation, operations by operators on free resources, and filters' times. */
+/** Applies operations to allocated and to free resources, and computes how long decline filters last. */
 import { invalid } from '../../base/errors.js';
 import { REFUSE_SECONDS } from '../../base/mesos-defaults.js';
 import { applyConversions, applyOperation, type Conversion, type Operation } from '../../resources/operations.js';
@@ -25,13 +25,13 @@ export function refuseMs(filters: Filters): number {
   return Math.min(seconds, MAX_REFUSE_SECONDS) * 1000;
 }
 
-/** When a filter that is added now ends, on the allocator's clock; 0: there is none. */
+/** Returns when a filter that is added now expires, on the allocator's clock. 0 means that no filter is needed. */
 export function filterDeadlineMs(state: AllocatorState, filters: Filters | null): number {
   const lastsMs = filters === null ? 0 : refuseMs(filters);
   return lastsMs === 0 ? 0 : state.clockMs + Math.max(state.settings.allocationIntervalMs, lastsMs);
 }
 
-/** The conversions that change the agent's total; it already includes added copies of shared lots. */
+/** Returns the conversions that change the agent's total. Those that only add copies of shared lots do not. */
 function conversionsOfTotal(conversions: readonly Conversion[]): Conversion[] {
   return conversions.filter((conversion) => !conversion.consumed.isEmpty);
 }
@@ -61,7 +61,7 @@ export function updateAllocation(
   const total = applyConversions(agent.total, onTotal);
   checkGrowth(state, onTotal);
   ensureKindsOf(state, 'conversions', updated);
-  // Removes before it adds: items of ranges and sets that are in both would be lost otherwise.
+  // Release before holding. In the other order, ports and set items that are in both values would be lost.
   state.ledger.release(client.index, agent.index, offered);
   hold(state, client, agent, updated, 0);
   trimEnds(state.scheduler, agent, client);
@@ -97,12 +97,12 @@ function moveTotal(
   if (concerns(conversions, (lot) => lot.descriptor.name === 'gpus')) sendAgent(state, agent);
 }
 
-/** Whether conversions consume or create a lot of some kind: an agent may have hundreds of others. */
+/** Whether the conversions consume or create a matching lot. This avoids a scan of the agent's many lots. */
 function concerns(conversions: readonly Conversion[], isOfKind: (lot: Lot) => boolean): boolean {
   return conversions.some(({ consumed, converted }) => consumed.lots.some(isOfKind) || converted.lots.some(isOfKind));
 }
 
-/** Operations by operators on free resources. Throws MeteError (NOT_AVAILABLE) if they are not free. */
+/** Applies an operator's operations to free resources. Throws MeteError (NOT_AVAILABLE) if they are not free. */
 export function updateAvailable(state: AllocatorState, agentId: string, operations: readonly Operation[]): void {
   const agent = agentOf(state, agentId);
   if (!isList(operations)) throw invalid('operations', operations, 'it is not a list', 'give a list of operations');

@@ -24,15 +24,18 @@ export function answerRows(
   );
 }
 
-/** One call. Only the engine subtracts the tasks from usual rows; of the other rows, demand needs to know the rest. */
+/**
+ * Processes one call of `answerRows`. For most rows (see `isUsual`) the engine subtracts the tasks. For the others this
+ * class does, because the update of demand needs to know the unused rest.
+ */
 class Answers {
-  /** For each position in the list of rows: the number of its return, if the row is usual. */
+  /** For each position in the list of rows, the number of its staged return. Only set for rows that pass `isUsual`. */
   private readonly returnNumbers: Int32Array;
-  /** The position of each row, unless all are answered. */
+  /** The position of each row in the list. The map stays empty if the call answers all rows. */
   private readonly positions = new Map<number, number>();
-  /** What the tasks leave of the other rows, by row. */
+  /** The resources that the tasks leave unused, for each row that fails `isUsual`. */
   private readonly rests = new Map<number, Resources>();
-  /** The task of each use that was staged. */
+  /** For each use that was staged in the engine, the index of its task. Errors need it to name the task. */
   private readonly stagedTasks: number[] = [];
 
   constructor(

@@ -6,7 +6,7 @@ import type { OfferColumns } from './offer-rows.js';
 import type { SteeredCycle } from './steered-cycle.js';
 
 export class CycleVisits implements SteeredCycle {
-  /** Whether `offersPerRun` has ended a visit, and whether a visit was over all agents. */
+  /** `isCut`: `offersPerRun` has ended a visit early. `hadAllAgents`: a visit has covered all agents. */
   isCut = false;
   hadAllAgents = false;
   private isFirst = true;

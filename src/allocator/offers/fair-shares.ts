@@ -1,4 +1,4 @@
-/** The shares of clients that have open offers. */
+/** Computes the fair shares of clients that have open offers. */
 import { NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resources/quantities.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import type { Client } from '../model.js';
@@ -7,10 +7,10 @@ import { countedPart, type OpenOffers, pathOf, sumsByClient } from '../scheduler
 import { dominantShare, heldByNode, weightOf } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 
-/** A client that keeps offers. */
+/** A client that keeps its offers open. */
 export interface Holder {
   readonly client: Client;
-  /** What each of its tasks needs at least, and what its optimistic offers have. */
+  /** `task` is the least that each of the client's tasks needs. `optimistic` is the sum of its optimistic offers. */
   readonly task: Quantities;
   readonly optimistic: Quantities;
 }
@@ -29,7 +29,7 @@ export interface FairShare {
   readonly guaranteedMilli: number;
 }
 
-/** Parts of the cluster: what the tasks of a client use, and what its weight gives it. */
+/** Two fractions of the cluster: what a client's tasks use, and what its weight entitles it to. */
 interface Usage {
   readonly used: number;
   readonly entitled: number;
@@ -73,8 +73,9 @@ function unsharedGuarantees({ roleTree }: AllocatorState, clients: readonly Clie
 }
 
 /**
- * A client's level is its share divided by its entitlement. Level 1 is always fair. Waiting clients rise above it when
- * others want less than theirs, and the mean level of holders and waiting clients is then fair for the holders too.
+ * Computes the fair share of each holder. A client's level is its share divided by its entitlement, and level 1 is
+ * always fair. Waiting clients rise above 1 when others use less than their entitlement. The mean level of holders and
+ * waiting clients is then fair for the holders too.
  */
 export function fairShares(
   state: AllocatorState,

@@ -1,4 +1,4 @@
-/** The agents with GPUs. The index is built again when an agent was added, or the number of GPUs has changed. */
+/** An index of the agents with GPUs. It is rebuilt when an agent is added, or the number of GPUs changes. */
 import { AgentSet } from '../engine/agent-set.js';
 import type { AllocatorState } from '../state.js';
 

@@ -9,7 +9,7 @@ import type { AllocatorState } from '../state.js';
 import type { OfferColumns } from './offer-rows.js';
 import { OfferedValue } from './offered-values.js';
 
-/** The rows after the first one, for agents with several offers. */
+/** For each agent with several offers, the rows after its first one. */
 type RowsByAgent = Map<number, number[]>;
 
 export function takeGrants(state: AllocatorState, count: number, offers: OfferColumns): void {
@@ -40,7 +40,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
         continue;
       }
       if (client.demand.length > 1 || client.priority !== 0) {
-        // In the order of their last grants, which met what is before the gang.
+        // Move the client to the end, so that gangs join the queue in the order of their clients' last grants.
         mayReachGang.delete(client);
         mayReachGang.add(client);
       }
@@ -62,7 +62,7 @@ function useRoom(client: Client): void {
   else if (client.room === 0) client.overdraft--;
 }
 
-/** A client gets one offer of an agent in a cycle. */
+/** Adds a grant to the offers. Grants of the same agent to the same client in one cycle merge into one offer. */
 function mergeOffer(
   { agents: { offeredRun, firstOffer }, run }: AllocatorState,
   index: number,

@@ -37,8 +37,8 @@ export function mergeUsed(used: readonly Used[]): readonly Used[] {
 }
 
 /**
- * All resources that a new framework holds: reported by agents, and by the framework beyond that on known agents.
- * Throws MeteError (INVALID_ARGUMENT) if the latter are not free.
+ * Returns all resources that a new framework holds: those that agents have reported, plus any more that the framework
+ * reports on known agents. Throws MeteError (INVALID_ARGUMENT) if these additional resources are not free.
  */
 export function priorHoldingsOf(
   state: AllocatorState,
@@ -88,7 +88,7 @@ function reportedByFramework(
   return byAgent;
 }
 
-/** Shared volumes need one free copy: they may be used several times. */
+/** Checks that resources are free on an agent. One free copy of a shared volume is enough for any number of uses. */
 function checkFree(agent: AgentRecord, wanted: Resources): void {
   const volumes = wanted.sharedOnly().lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli));
   if (agent.available.contains(wanted.nonShared().plus(Resources.of(volumes)))) return;

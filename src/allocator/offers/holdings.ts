@@ -10,14 +10,14 @@ import { trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
 import { mergeUsed } from './held-resources.js';
 
-/** Whether a client holds resources on an agent, without what its gang holds back. */
+/** Whether a client holds these resources on an agent. Pieces that its gang has gathered do not count. */
 export function holds(agent: AgentRecord, client: Client, resources: Resources): boolean {
   const held = agent.heldBy(client);
   const piece = client.gang?.pieces.get(agent.id);
   return !held.isEmpty && (piece === undefined ? held : held.minus(piece.resources)).contains(resources);
 }
 
-/** Gives resources of an agent to a client, and counts them with so many grants. */
+/** Gives resources of an agent to a client, and adds `grants` to the client's count of grants. */
 export function hold(
   { ledger, scheduler }: AllocatorState,
   client: Client,

@@ -20,27 +20,29 @@ export function checkRow(field: string, row: unknown, count: number): number {
 export class OfferColumns implements OfferRows {
   count = 0;
   inverseOffers: InverseOffer[] = [];
-  /** The agent's number and the client at the time of the grant; -1 and null if it is no grant of the engine. */
+  /**
+   * For each row, the agent's number and the client at the time of the grant; -1 and null if the engine did not grant.
+   */
   agents = new Array<number>(0);
   clients = new Array<Client | null>(0);
   agentIds = new Array<string>(0);
   values = new Array<OfferedValue>(0);
-  /** The offers with more than the columns have, by row. */
+  /** The offers that have fields for which there is no column, by row. */
   private detailed: Map<number, AllocatorOffer> | undefined;
-  /** Of `source`, when the rows were made. */
+  /** The value of `source.removals` when this table was created. */
   private readonly removals: number;
 
   constructor(private readonly source: AgentColumns | null) {
     this.removals = source?.removals ?? 0;
   }
 
-  /** Whether the row's number of an agent still is that agent's. */
+  /** Whether the agent number in a row still refers to the same agent. Numbers of removed agents are reused. */
   hasAgentOf(row: number, agents: AgentColumns): boolean {
     if (agents !== this.source) return false;
     return agents.removals === this.removals || agents.ids[this.agents[row]!] === this.agentIds[row];
   }
 
-  /** Rows for offers that exist as objects. */
+  /** Builds a table from offers that already exist as objects. */
   static of({ offers, inverseOffers }: Allocation): OfferColumns {
     const rows = new OfferColumns(null);
     rows.addAll(offers);
@@ -48,9 +50,9 @@ export class OfferColumns implements OfferRows {
     return rows;
   }
 
-  /** Makes room for the first rows at once. */
+  /** Allocates the columns for `more` rows in advance. Does nothing if the table already has rows. */
   reserve(more: number): void {
-    // Lengthening a list is slow, and would change the type of its elements twice.
+    // Only empty columns are replaced. Extending an array is slow, and would make V8 change its element type twice.
     if (this.count > 0) return;
     this.agents = new Array<number>(more);
     this.clients = new Array<Client | null>(more);
@@ -58,7 +60,7 @@ export class OfferColumns implements OfferRows {
     this.values = new Array<OfferedValue>(more);
   }
 
-  /** Returns the new row. REQUIRES: `nameAgents` follows. */
+  /** Adds a row and returns its number. REQUIRES: the caller then sets the agent's id, usually with `nameAgents`. */
   add(agent: number, client: Client | null, value: OfferedValue): number {
     const row = this.count++;
     this.agents[row] = agent;
@@ -67,7 +69,10 @@ export class OfferColumns implements OfferRows {
     return row;
   }
 
-  /** Copies the agents' ids to the rows from `firstRow` on. Only a loop this short waits for many reads at once. */
+  /**
+   * Fills in the agent ids of the rows from `firstRow` on. This is a separate, short loop so that the CPU can overlap
+   * its cache misses.
+   */
   nameAgents(firstRow: number, ids: readonly string[]): void {
     const { agents, agentIds, count } = this;
     for (let row = firstRow; row < count; row++) agentIds[row] = ids[agents[row]!]!;
@@ -81,7 +86,7 @@ export class OfferColumns implements OfferRows {
     }
   }
 
-  /** Gives a row the fields that have no column. */
+  /** Stores the whole offer for a row, so that fields without a column are kept. */
   describe(row: number, offer: AllocatorOffer): void {
     (this.detailed ??= new Map()).set(row, offer);
   }
@@ -143,7 +148,7 @@ export class OfferColumns implements OfferRows {
     return offers;
   }
 
-  /** The columns refer to the allocator's state, which is circular and large. */
+  /** Serializes only the offers, because the columns refer to the allocator's state, which is circular and large. */
   toJSON(): Allocation {
     return this.toAllocation();
   }

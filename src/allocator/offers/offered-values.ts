@@ -4,20 +4,20 @@ import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import type { EngineLedger } from '../program/ledger.js';
 import { type ValueCodec, valueEnd } from '../program/value-codec.js';
 
-/** So few values are unpacked at once: that is faster than a copy of their numbers. */
+/** Up to this many values are unpacked immediately, which is faster than copying their packed form. */
 const FEW_VALUES = 8;
 
-/** The values of one cycle, in a copy that never changes. */
+/** An immutable copy of the packed values of one cycle. */
 interface PackedValues {
   readonly numbers: Float64Array;
   readonly codec: ValueCodec;
-  /** The number of the cycle. The engine has its values, too, until the next one. */
+  /** The number of the cycle. Until the next cycle, the engine still has the same values. */
   readonly run: number;
 }
 
 /** The resources of one offer, or of several equal ones. */
 export class OfferedValue {
-  /** The last batch of returns that has staged the value, and its position there. */
+  /** The last batch of returns that staged this value, and the value's position in that batch. */
   stagedIn = 0;
   stagedAt = 0;
 
@@ -25,7 +25,7 @@ export class OfferedValue {
     private unpacked: Resources | null,
     readonly packed: PackedValues | null,
     readonly offset: number,
-    /** Its `GrantField.VALUE`, if it is packed. */
+    /** The value's number in its cycle (`GrantField.VALUE`). It is only meaningful for a packed value. */
     readonly number: number,
   ) {}
 
@@ -47,7 +47,7 @@ export class OfferedValue {
     return (this.unpacked ??= this.packed!.codec.unpack(this.packed!.numbers, this.offset));
   }
 
-  /** Whether `resources` has returned this very object. */
+  /** Whether the argument is the same object that the getter `resources` has returned. */
   is(resources: Resources): boolean {
     return this.unpacked === resources;
   }

@@ -9,12 +9,12 @@ import { OfferColumns } from './offer-rows.js';
 
 export class OpenRows {
   offers = new OfferColumns(null);
-  /** The row after the last one that was found. Most callers answer in the order of the offers. */
+  /** The row after the last one that was found. It is tried first, as most callers answer offers in order. */
   private next = 0;
 
   constructor(private readonly state: AllocatorState) {}
 
-  /** Call it with the offers of every run, even if there are none. */
+  /** Replaces the open offers. Call it after every run, even one without offers. */
   replace(offers: OfferColumns): OfferColumns {
     this.offers = offers;
     this.next = 0;
@@ -35,7 +35,7 @@ export class OpenRows {
 
   private rowOn(agentId: string): number {
     const { offers, next } = this;
-    // `===` would read the string to learn its type, and miss the cache.
+    // `Object.is` is used because `===` reads the string to learn its type, which misses the CPU cache.
     if (next < offers.count && Object.is(offers.agentIds[next], agentId)) return this.next++;
 
     const { agents, ledger } = this.state;

@@ -30,7 +30,9 @@ export class OptimisticCalls {
     yield* gangs.gathering?.gang.pieces.keys() ?? [];
   }
 
-  /** Sets what a framework has in optimistic offers of an agent, so that it is not offered the same again. */
+  /**
+   * Filters the resources that a framework has in optimistic offers of an agent, so that they are not offered twice.
+   */
   filterHeld(frameworkId: string, agentId: string, resources: Resources): void {
     const state = this.currentState();
     const agent = state.agents.get(agentId);
@@ -109,7 +111,7 @@ export class OptimisticCalls {
     return { consumed, free };
   }
 
-  /** The shares of holders beside the `waiting` clients, and the other frameworks that use the cluster. */
+  /** Computes the fair shares of holders, given the `waiting` clients and the other frameworks that use the cluster. */
   fairShares(
     holders: readonly Holder[],
     waiting: readonly Client[],

@@ -1,4 +1,4 @@
-/** The agents with volumes or reservations, by role. The index is built again when reservations have changed. */
+/** An index of the agents with volumes or reservations, by role. It is rebuilt when reservations change. */
 import { AgentSet } from '../engine/agent-set.js';
 import type { AllocatorState } from '../state.js';
 
@@ -11,7 +11,10 @@ export class ReservedAgents {
   private readonly byRole = new Map<string, OfRole>();
   private version = 0;
 
-  /** Those with volumes, then those with reservations, of a role and the roles above it. A set of most agents is left out. */
+  /**
+   * Returns two sets for the role and for each ancestor: the agents with its volumes, then those with its reservations.
+   * Empty sets, and sets with more than half of all agents, are left out.
+   */
   of(state: AllocatorState, role: string): AgentSet[] {
     if (this.version !== state.roleTree.reservationChanges) this.build(state);
     if (this.byRole.size === 0) return [];

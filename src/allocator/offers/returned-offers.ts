@@ -45,7 +45,7 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
   runBatch(returns, filters, addAll, ({ position }) => notHeld(offers[position]!));
 }
 
-/** The same for some rows of a run. */
+/** Works like `recoverOffers`, for rows of a run. */
 export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
   const addAll = (): void => {
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
@@ -92,7 +92,7 @@ export function runBatch(
   if (rejection !== null) throw errorOf(rejection);
 }
 
-/** Whether only the ledger is concerned with a row, so that its numbers can be used and its value can stay packed. */
+/** Whether returning a row affects only the ledger. The row's numbers and packed value can then be used directly. */
 export function isUsual({ state }: Returns, offers: OfferColumns, row: number): boolean {
   const { agents, clients } = state;
   const client = offers.clients[row]!;
@@ -109,7 +109,7 @@ export function addRow(returns: Returns, offers: OfferColumns, row: number): boo
   return value >= 0;
 }
 
-/** A quick test that spares `checkOffer` the names of its fields. */
+/** A fast test for a valid offer, so that `checkOffer`, which builds field names, rarely has to run. */
 function isOffer(offer: Partial<ReturnedOffer> | null | undefined): boolean {
   const { frameworkId, agentId, role, resources, planned } = offer ?? {};
   const hasIds = typeof frameworkId === 'string' && frameworkId !== '' && typeof agentId === 'string' && agentId !== '';

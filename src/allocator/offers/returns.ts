@@ -44,14 +44,14 @@ export class Returns {
   readonly openRows: OpenRows;
   /** The number of staged returns. */
   count = 0;
-  /** Numbers the batches of an allocator. */
+  /** The serial number of the current batch. */
   private serial = 0;
   private clients = new Int32Array(64);
   private agents = new Int32Array(64);
   private positions = new Int32Array(64);
   private valueCount = 0;
   private lastValue: Resources | null = null;
-  /** The end of the filters; 0: there are none. */
+  /** When the filters of this batch expire. 0 means that the batch adds no filters. */
   private deadlineMs = 0;
   private followUps: FollowUp[] = [];
   private isDeferred = false;
@@ -139,7 +139,7 @@ export class Returns {
     this.state.program.stageReturn(client, agent, value, isSubscribed && this.deadlineMs > 0);
   }
 
-  /** The client of the return with this number keeps a staged value. */
+  /** Stages a use: the client keeps this staged value out of the return with this number. */
   addUse(number: number, value: number): void {
     this.state.program.stageUse(number, value);
   }
@@ -171,12 +171,12 @@ export class Returns {
     return (value.stagedAt = this.valueCount++);
   }
 
-  /** Drops the batch. Returns why it would have been refused so far, if it would. */
+  /** Drops the batch. Returns why the returns that were added so far would be rejected, or null if they are valid. */
   cancel(): Rejection | null {
     return this.rejectionIn(this.state.program.release(true));
   }
 
-  /** Releases all returns, or none and tells why. */
+  /** Releases all returns and returns null. If one is invalid, releases none and returns the reason. */
   finish(): Rejection | null {
     const { clients, count, state } = this;
     const output = state.program.release(false);
@@ -212,7 +212,10 @@ export class Returns {
     return !offered.contains(resources);
   }
 
-  /** The planned ends go first: trimming would take others in their place. */
+  /**
+   * Removes the scheduler's end times for the returned resources. Those of planned offers are removed first, because
+   * trimming could otherwise remove the wrong ones.
+   */
   private forgetEnds(): void {
     const { agents, clients, scheduler } = this.state;
     for (const { client, agentId, resources, planned } of this.followUps) {

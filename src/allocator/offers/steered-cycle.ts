@@ -1,8 +1,8 @@
-/** An allocation cycle as a master directs it: several visits of agents. */
+/** The interfaces through which a master directs an allocation cycle, as a series of visits to sets of agents. */
 import type { AgentSet } from '../engine/agent-set.js';
 import type { Client } from '../model.js';
 
-/** The master's part in a run. */
+/** The callbacks with which a master directs a run. */
 export interface Steer {
   direct(cycle: SteeredCycle): void;
   /** Whether the client will get no offer, so that jobs need not leave resources for it. */

@@ -20,16 +20,16 @@ import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
 import { hasQueued, isUnmet, wishesOf } from './wishes.js';
 
-/** The generation of the filters of `skip`. No other filter has it, and they end before a batch at the same time. */
+/** The generation that marks the filters of `skip`. As the lowest, it makes them expire before a simultaneous batch. */
 const SKIP_GENERATION = 0;
 
-/** The engines take no larger number, and have fewer agents. */
+/** The largest grant limit that the engines accept. It exceeds any possible number of agents. */
 const MAX_GRANTS = 2 ** 24 - 1;
 
 export class SteeringCalls {
   private readonly reserved = new ReservedAgents();
   private readonly withGpus = new GpuAgents();
-  /** The result of the latest call that names agents. */
+  /** The set that `agentsFrom` and `usableAmong` return. Each call overwrites it. */
   private readonly named = new AgentSet();
   private nothing = new Float64Array(0);
 
@@ -53,17 +53,17 @@ export class SteeringCalls {
     return nextExpiryMs(this.currentState());
   }
 
-  /** For a master in virtual time; see `skipBatches`. */
+  /** Skips idle batches for a master that runs in virtual time. See `skipBatches` in run.ts. */
   skipBatches(untilMs: number): void {
     skipBatches(this.currentState(), untilMs);
   }
 
-  /** It is valid while the framework is subscribed to the role. */
+  /** Returns a framework's client in a role. The client is valid while the framework is subscribed to the role. */
   clientOf(frameworkId: string, role: string): Client {
     return frameworkOf(this.currentState(), frameworkId).clients.get(role)!;
   }
 
-  /** Adds the active clients of a framework that have a queue or unmet demand. It runs for each used offer. */
+  /** Appends a framework's active clients that have queued jobs or unmet demand. This runs for each used offer. */
   addWaitingClients(frameworkId: string, clients: Client[]): void {
     const state = this.currentState();
     for (const client of frameworkOf(state, frameworkId).clients.values()) {
@@ -107,7 +107,7 @@ export class SteeringCalls {
     if (client !== undefined && agent !== undefined) scheduler.noteLaunch(client, agent.index);
   }
 
-  /** Makes a run whose cycles `steer` directs. The open offers are read only if requests may wait. */
+  /** Calls `run` with `steer` directing its cycles. `open` is read only if the scheduler may have waiting requests. */
   steer<T>(open: Iterable<OpenOffers>, steer: Steer, run: () => T): T {
     const state = this.currentState();
     const { scheduler } = state;
@@ -121,7 +121,7 @@ export class SteeringCalls {
     return result;
   }
 
-  /** For a replay: the engine's decisions during `run`. The allocator keeps the slow engine that records them. */
+  /** Returns the engine's decisions during `run`, for a replay. The slow, recording engine stays in use afterwards. */
   decisionsOf(run: () => void): Asked[] {
     const state = this.currentState();
     const verdicts: Verdict[] = [];
@@ -131,12 +131,12 @@ export class SteeringCalls {
     return nameVerdicts(state, verdicts);
   }
 
-  /** The numbers of all agents are below this. */
+  /** An upper bound on agent numbers: all of them are smaller. */
   get agentNumbers(): number {
     return this.currentState().agents.capacity;
   }
 
-  /** The agents with so many numbers from `start` on. */
+  /** Returns the existing agents whose numbers are from `start` to `start + count - 1`. */
   agentsFrom(start: number, count: number): AgentSet {
     const { all } = this.currentState().agents;
     this.named.clear();
@@ -144,7 +144,9 @@ export class SteeringCalls {
     return this.named;
   }
 
-  /** Those of these agents that exist, and whose free resources are usable: by default, more than leftovers. */
+  /**
+   * Returns the listed agents that exist and whose free resources pass `isEnough` (by default, more than leftovers).
+   */
   usableAmong(ids: Iterable<string>, isEnough: (free: Resources) => boolean = isUsable): AgentSet {
     const { agents, ledger } = this.currentState();
     this.named.clear();
@@ -171,7 +173,7 @@ export class SteeringCalls {
     withoutLeftovers(this.currentState(), open, visit);
   }
 
-  /** Requests a run for those of the agents that one of the takers may want. Null: for all of them. */
+  /** Triggers a run for each of these agents that one of the `takers` may want. If `takers` is null, all count. */
   passOn(agentIds: readonly string[], takers: readonly Client[] | null): void {
     const state = this.currentState();
     if (takers === null) {
@@ -189,7 +191,7 @@ export class SteeringCalls {
     }
   }
 
-  /** When a filter that is set now ends; 0: it is none. */
+  /** Returns when a filter that is added now expires. 0 means that no filter is needed. */
   filterDeadlineMs(filters: Filters): number {
     return filterDeadlineMs(this.currentState(), filters);
   }
@@ -199,7 +201,7 @@ export class SteeringCalls {
     return this.currentState().filters.firstDeadlineMs(client);
   }
 
-  /** Filters resources until this time, or until `unskip`. */
+  /** Keeps these resources from being offered to the client until `deadlineMs`, or until `unskip`. */
   skip(client: Client, agentId: string, resources: Resources, deadlineMs: number): void {
     const state = this.currentState();
     state.filters.add(client, agentOf(state, agentId), resources, deadlineMs, SKIP_GENERATION);

@@ -1,4 +1,4 @@
-/** Whether a client may want what is free on an agent. It is an estimate: the run that follows decides. */
+/** Estimates whether a client may want an agent's free resources. The next run makes the real decision. */
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
@@ -8,10 +8,12 @@ import type { AllocatorState } from '../state.js';
 
 /** What a client waits for. */
 export class Wish {
-  /** The requests that fit into free resources. Many agents of one decline have the same. */
+  /**
+   * Caches which requests fit into given free resources, since agents that are declined together often have the same.
+   */
   private readonly fitting = new Map<Resources, readonly RequestRecord[]>();
 
-  /** `requests` null: any resources. */
+  /** If `requests` is null, the client states no demand and wants any resources. */
   constructor(
     readonly client: Client,
     private readonly requests: readonly RequestRecord[] | null,
@@ -53,7 +55,10 @@ export function wishesOf(state: AllocatorState, clients: readonly Client[]): Wis
   return wishes;
 }
 
-/** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */
+/**
+ * Returns a client's unmet requests, or null if it states no demand. A job queue may have a hundred thousand requests,
+ * so it gives only one for each task class.
+ */
 function waitingRequests({ scheduler }: AllocatorState, client: Client): RequestRecord[] | null {
   if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(isUnmet) ?? null;
 

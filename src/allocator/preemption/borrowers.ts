@@ -10,13 +10,15 @@ import type { Shortage } from './shortages.js';
 
 /** What a shortage may preempt when it has waited long enough. */
 export interface Rights {
-  /** Whether a new task of this role and priority could be its victim at once. */
+  /** Whether the shortage could immediately preempt a new task with this role and priority. */
   coversNewTask(role: string, priority: number): boolean;
-  /** What its possible victims without a time limit hold on an agent; null if it has no possible victim there. */
+  /**
+   * Returns what the possible victims without a time limit hold on an agent, or null if no victim is possible there.
+   */
   endlessVictimsOn(agentId: string): Quantities | null;
 }
 
-/** A claim behind work that it cannot preempt may wait for weeks, like any other. */
+/** Whether preemption can help a claim. If not, the claim may wait for weeks, so it lends its resources as usual. */
 function gainsByPreemption(cache: SchedulerCache, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
   const victims = parts.map(({ row }) => rights.endlessVictimsOn(row.agent.id));
   const isOpen = parts.map((part, at) => !isBlocked(cache, part, victims[at] ?? undefined));
@@ -31,9 +33,12 @@ function isWider(next: NonNullable<Claim['borrowers']>, former: Claim['borrowers
 }
 
 export interface RightsOfWork {
-  /** Null for a shortage that may preempt nothing. */
+  /** Returns what a shortage may preempt, or null if it may preempt nothing. */
   readonly rightsOf: (shortage: Shortage) => Rights | null;
-  /** A quick test for the claims that begin before the next check. They lend nothing until then if it holds. */
+  /**
+   * A quick test of whether work may become entitled to preempt. If so, its new claims lend nothing until they have
+   * been checked.
+   */
   readonly mayGetRights: (role: string, priority: number) => boolean;
 }
 

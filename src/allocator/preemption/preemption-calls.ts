@@ -58,9 +58,9 @@ export interface ClientName {
 /** The agents as one request sees them. */
 export interface RequestView {
   readonly sizes: Sizes;
-  /** The value of the attribute `near`, '' without one; null: the agent does not suit the request. */
+  /** Returns the agent's value of the `near` attribute ('' without `near`), or null if the agent is unsuitable. */
   placeOf(agentId: string): string | null;
-  /** How many more of its tasks may run on the agent; Infinity without `maxPerAgent`. */
+  /** How many more tasks of the request may run on the agent. Infinity means no limit. */
   allowedOn(agentId: string): number;
   /** What the client's gang has gathered on the agent. */
   gathered(agentId: string): Resources;
@@ -79,23 +79,23 @@ export class PreemptionCalls {
     return this.currentState();
   }
 
-  /** What the last run has left waiting: of jobs, and of frameworks that state demand. */
+  /** Returns the shortages that the last run has left, both of jobs and of frameworks that state demand. */
   shortages(): Shortage[] {
     return allShortages(this.state);
   }
 
-  /** Those of one client, in the tiers above one. */
+  /** Returns the shortages of one client, in the tiers above `aboveTier`. */
   shortagesOf({ frameworkId, role }: ClientName, aboveTier?: number): Shortage[] {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
     return client === undefined ? [] : shortagesOf(this.state, client, aboveTier);
   }
 
-  /** Their tasks in the order of the pass. Jobs that were submitted after `byMs` are left out. */
+  /** Orders the tasks of shortages as a scheduler pass would. Jobs that were submitted after `byMs` are left out. */
   inOrder(shortages: readonly Shortage[], byMs: number): Portion[] {
     return inOrder(this.state, shortages, byMs);
   }
 
-  /** A shortage of an earlier run as it is now; null if none of its tasks waits. */
+  /** Returns the current state of a shortage from an earlier run, or null if none of its tasks still waits. */
   renewed(shortage: Shortage): Shortage | null {
     return renewed(this.state, shortage);
   }
@@ -105,7 +105,7 @@ export class PreemptionCalls {
     for (const record of recordsOf(shortage, byMs)) yield waitingRequestOf(this.state, shortage.queue.client, record);
   }
 
-  /** The number of their tasks; it stops counting at `most`. */
+  /** Counts the waiting tasks of a shortage, up to `most`. Jobs that were submitted after `byMs` are left out. */
   countWaiting(shortage: Shortage, byMs: number, most: number): number {
     let tasks = 0;
     for (const record of recordsOf(shortage, byMs)) {
@@ -119,7 +119,10 @@ export class PreemptionCalls {
     limitBorrowers(this.state, shortages, rights);
   }
 
-  /** Rooms take resources before the pass. Call this first, so that the places of services have them already. */
+  /**
+   * Updates the places that are kept for restarting services. Call it before preemptions collect resources, so that
+   * they do not take what these services need.
+   */
   updatePlaces(): void {
     if ([...this.state.scheduler.queues.changed].some(keepsPlace)) updateCache(this.state);
   }
@@ -149,12 +152,12 @@ export class PreemptionCalls {
     return byRole;
   }
 
-  /** The part of some resources that so many tasks of a request take. REQUIRES: it has no layout. */
+  /** Returns the part of `resources` that this many tasks of a request take. REQUIRES: the request has no layout. */
   partFor(name: ClientName, index: number, tasks: number, resources: Resources): Resources {
     return partFor(this.state, requestAt(this.state, this.clientOf(name), index), tasks, resources);
   }
 
-  /** Clients with another priority than 0: the next run offers them tasks with this priority. */
+  /** Lists the clients whose priority is not 0. The next run's offers to them are for tasks with that priority. */
   prioritized(): (ClientName & { readonly priority: number })[] {
     const { roles, rerankedRoles } = this.state;
     const found = [];
@@ -172,7 +175,7 @@ export class PreemptionCalls {
     return heldByRoles(this.state);
   }
 
-  /** The quota consumption of the top-level roles; empty without quotas. Visits all agents. */
+  /** The quota consumption of the top-level roles; empty without quotas. */
   consumption(): ReadonlyMap<string, Quantities> {
     return consumedByRoles(this.state);
   }
@@ -181,7 +184,9 @@ export class PreemptionCalls {
     return this.state.roleTree.quota(role);
   }
 
-  /** Agents on which the client has declined enough for a task of the request do not suit it. */
+  /**
+   * Returns a request's view of the agents. An agent is unsuitable if the client has declined enough for a task on it.
+   */
   view(name: ClientName, index: number): RequestView {
     const { state } = this;
     const client = this.clientOf(name);
@@ -220,7 +225,7 @@ export class PreemptionCalls {
     return this.state.agents.get(agentId)!.available.nonShared();
   }
 
-  /** What is available, without the places that restarting services keep from a shortage. */
+  /** Returns an agent's free resources, minus those kept for restarting services that the shortage does not outrank. */
   availableTo({ queue }: { readonly queue: Pick<UserQueue, 'client' | 'tier'> }, agentId: string): Resources {
     const { scheduler, agents } = this.state;
     const row = scheduler.cache?.rowOf.get(agents.indexOf(agentId));
@@ -229,7 +234,7 @@ export class PreemptionCalls {
     return places.length === 0 ? available : available.minus(keptBy(scheduler.cache!, row!, places));
   }
 
-  /** What the client would be offered; this allocator stays unchanged. */
+  /** Returns what the client would be offered after a preemption, without changing this allocator. */
   trial(name: ClientName, trial: Trial): TrialResult {
     const { state } = this;
     const client = this.clientOf(name);

@@ -1,4 +1,4 @@
-/** The order in which the pass would start the tasks of shortages, if there were room for all of them. */
+/** Computes the order in which a scheduler pass would start the tasks of shortages, if all of them fitted. */
 import { groupBy } from '../../base/group-by.js';
 import type { UserQueue } from '../scheduler/model.js';
 import { isBefore } from '../scheduler/order.js';
@@ -7,7 +7,7 @@ import { FairQueue } from '../scheduler/pass/fair-queue.js';
 import type { AllocatorState } from '../state.js';
 import { openStated, recordsOf, type Shortage, wantedOf } from './shortages.js';
 
-/** Tasks of a shortage that follow each other in the order. Those of gangs are whole gangs. */
+/** Consecutive tasks of one shortage in that order. A gang is never split between portions. */
 export interface Portion {
   readonly shortage: Shortage;
   tasks: number;
@@ -19,8 +19,8 @@ interface WaitingPortion extends Portion {
 }
 
 /**
- * Each portion costs a search for victims. So users alternate task by task only at first: a portion grows by this part of
- * the tasks that its user has had.
+ * Each portion costs a search for victims, so users alternate task by task only at first. A portion has one task, plus
+ * this fraction of the tasks that its user already has in the order.
  */
 const PORTION_GROWTH = 1 / 8;
 
@@ -53,7 +53,7 @@ function portionsOf({ client, user }: UserQueue, shortages: readonly Shortage[],
   return portions;
 }
 
-/** Jobs that were submitted after `byMs` are left out. */
+/** Orders the tasks of shortages by fair share. Jobs that were submitted after `byMs` are left out. */
 export function inOrder(state: AllocatorState, shortages: readonly Shortage[], byMs: number): Portion[] {
   const byQueue = groupBy(shortages, ({ queue }) => queue);
   const waiting = new Map([...byQueue].map(([queue, own]) => [queue, portionsOf(queue, own, byMs)]));

@@ -17,28 +17,28 @@ import { isFeasible } from '../scheduler/views/what-if.js';
 import type { AllocatorState } from '../state.js';
 import { averageOf } from './sizes.js';
 
-/** A request with wanted tasks. A gang wants all of them, whatever it has gathered. */
+/** A request with wanted tasks. For a gang, the tasks that it has gathered count as wanted too. */
 export interface WaitingRequest extends DemandState {
-  /** Its position in the demand; in a queue its serial number. */
+  /** The request's position in the demand, or its serial number in a job queue. */
   readonly index: number;
-  /** Only in a queue. */
+  /** The time at which the request began to wait. Only requests in a job queue have it. */
   readonly sinceMs?: number;
 }
 
 export interface Shortage {
   readonly frameworkId: string;
   readonly role: string;
-  /** It stays the same while requests come and go. */
+  /** Identifies the shortage. The key stays the same while requests join and leave. */
   readonly key: string;
   readonly queue: UserQueue;
   /** Null for a stated demand. */
   readonly taskClass: TaskClass | null;
-  /** The first of its requests. */
+  /** The first request of the shortage. */
   readonly record: RequestRecord;
   readonly request: WaitingRequest;
 }
 
-/** Equal for requests that need the same of the same agents, apart from the fields of a queue. */
+/** Returns a key that is equal for requests with the same needs and suitable agents. Job queue fields are ignored. */
 const needKeyOf = cached(({ resources, constraints, agentId, near, priority = 0 }: RequestRecord): string => {
   return JSON.stringify([[...resources], constraints, agentId, near, priority]);
 });
@@ -48,7 +48,9 @@ function statedKeyOf(client: Client, record: RequestRecord): string {
   return `${client.role.name} ${client.framework.id} ${needKeyOf(record)} ${gangSize} ${record.durationMs}`;
 }
 
-/** Shortages with the same key have the same victims, so a search in vain need not be repeated for each. */
+/**
+ * Returns a key that is equal for shortages with the same victims, so that a failed search is not repeated for each.
+ */
 export function searchKeyOf({ inMaintenance }: AllocatorState, { key, taskClass, record, queue }: Shortage): string {
   if (taskClass === null || isUnique(record) || inMaintenance.size > 0) return key;
 
@@ -56,7 +58,10 @@ export function searchKeyOf({ inMaintenance }: AllocatorState, { key, taskClass,
   return needKeyOf(record) + JSON.stringify([queue.client.index, taskClass.gangSize, layout, gpuModel]);
 }
 
-/** What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest. */
+/**
+ * Returns how many tasks of a request need resources. A gang's gathered pieces count, because they are released before
+ * a preemption serves it. Tasks that were already launched do not count.
+ */
 export function wantedOf({ gang }: Client, record: RequestRecord): number {
   if (gang?.request !== record) return record.wanted;
   return [...gang.pieces.values()].reduce((sum, { tasks }) => sum + tasks, record.wanted);
@@ -69,7 +74,7 @@ export function waitingRequestOf(state: AllocatorState, client: Client, record: 
   return Object.assign(stateOf(record), fields);
 }
 
-/** False also for a client that was removed since the last pass. */
+/** Whether a client is active in its sorter. A client that was removed since the last pass is not. */
 function isActive({ node }: Client): boolean {
   return node.state === NodeState.ACTIVE;
 }
@@ -78,7 +83,10 @@ export function waitingStated(client: Client): RequestRecord[] {
   return client.demand !== null && isActive(client) ? client.demand.filter(({ wanted }) => wanted > 0) : [];
 }
 
-/** The engine serves requests after a gang, or with a lower priority, only when those before them are met. */
+/**
+ * Returns the waiting requests that can be served now. The engine serves a request that follows a gang, or has a lower
+ * priority, only when the earlier requests are met.
+ */
 export function openStated(client: Client): RequestRecord[] {
   const waiting = waitingStated(client);
   const untimed = waiting.filter((record) => !isPlanned(record));
@@ -104,7 +112,7 @@ function ofClass(state: AllocatorState, taskClass: TaskClass | null | undefined)
   return head === undefined ? null : shortageOf(state, taskClass!.claimGroup.queue, taskClass!, head.record);
 }
 
-/** A framework with a stated demand is one user, with a queue in each tier. */
+/** Returns the shortages of a client with stated demand. Its framework counts as one user, with one queue per tier. */
 function ofStated(state: AllocatorState, client: Client): Shortage[] {
   return [...groupBy(openStated(client), tierOf)].flatMap(([tier, records]) => {
     const owner = client.framework.id;
@@ -114,7 +122,7 @@ function ofStated(state: AllocatorState, client: Client): Shortage[] {
   });
 }
 
-/** The jobs among the task classes that the pass has returned. Those that no agent could run are left out. */
+/** Returns the shortages of jobs among the task classes that did not fit. Jobs that no agent could run are left out. */
 function ofUnfit(state: AllocatorState, unfit: readonly TaskClass[]): Shortage[] {
   const { cache } = state.scheduler;
   const mayRun = (taskClass: TaskClass): boolean =>
@@ -126,7 +134,7 @@ function ofUnfit(state: AllocatorState, unfit: readonly TaskClass[]): Shortage[]
   return unfit.filter(mayRun).flatMap((taskClass) => ofClass(state, taskClass) ?? []);
 }
 
-/** What the last run has left waiting: the jobs that its pass has returned, and stated demand that is not met. */
+/** Returns the shortages that the last run has left: jobs that did not fit, and stated demand that is not met. */
 export function allShortages(state: AllocatorState): Shortage[] {
   const { unfit, queues } = state.scheduler;
   const all = [...state.roles.values()].flatMap(({ clients }) => [...clients]);
@@ -135,7 +143,7 @@ export function allShortages(state: AllocatorState): Shortage[] {
   return [...ofUnfit(state, unfit), ...stating.flatMap((client) => ofStated(state, client))];
 }
 
-/** Those of one client, in the tiers above one. */
+/** Returns the shortages of one client, in the tiers above `aboveTier`. */
 export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -Infinity): Shortage[] {
   const { unfit, queues } = state.scheduler;
   if (!queues.byClient.has(client)) return ofStated(state, client).filter(({ queue }) => queue.tier > aboveTier);
@@ -144,7 +152,7 @@ export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -
   return ofUnfit(state, own);
 }
 
-/** A shortage of an earlier run as it is now; null if none of its tasks waits. */
+/** Returns the current state of a shortage from an earlier run, or null if none of its tasks still waits. */
 export function renewed(state: AllocatorState, shortage: Shortage): Shortage | null {
   const { frameworkId, role, key, queue, taskClass, record } = shortage;
   if (state.frameworks.get(frameworkId)?.clients.get(role) !== queue.client || !isActive(queue.client)) return null;
@@ -157,7 +165,7 @@ export function renewed(state: AllocatorState, shortage: Shortage): Shortage | n
   return first === undefined ? null : shortageOf(state, queue, null, first);
 }
 
-/** Its requests in their order; of a queue only those that were submitted by a time. */
+/** Yields the waiting requests of a shortage in order. Jobs that were submitted after `byMs` are left out. */
 export function* recordsOf({ key, queue: { client }, taskClass }: Shortage, byMs: number): Generator<RequestRecord> {
   if (taskClass === null) {
     yield* waitingStated(client).filter((record) => statedKeyOf(client, record) === key);
@@ -168,8 +176,9 @@ export function* recordsOf({ key, queue: { client }, taskClass }: Shortage, byMs
 }
 
 /**
- * How many of its tasks get room by a time because time limits end other tasks. That room counts only if it is theirs:
- * the first of them is promised its start, or belongs to a running array, which gets no promise.
+ * Counts the tasks of a shortage that can start by `byMs` because other tasks reach their time limits. The freed
+ * resources count only if the shortage will get them: its first request has a promised start, or belongs to a running
+ * array, which gets no promise.
  */
 export function tasksStartingBy(state: AllocatorState, { record }: Shortage, byMs: number): number {
   const entry = record.durationMs === undefined ? null : entryOf(state, record);

@@ -1,4 +1,4 @@
-/** What preemption must know of the requests whose needs the scheduler resolves on an agent. */
+/** The sizes of a request's tasks, for preemption. With a layout or a GPU model, they depend on the agent. */
 import { type Quantities, quantitiesToRecord } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { takeForTask } from '../../resources/task-resources.js';
@@ -14,23 +14,23 @@ import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 
 export interface Sizes {
-  /** The names of the resources that its tasks may take. */
+  /** The names of the resources that the request's tasks may take. */
   readonly names: readonly string[];
-  /** What so many tasks take on an agent; null without a layout. */
+  /** Returns what this many tasks take on an agent. The field is null if the request has no layout. */
   readonly needOn: ((agentId: string, tasks: number) => Quantities) | null;
-  /** The numbers that some ports of each task must have. */
+  /** The fixed port numbers that each task needs. */
   readonly ports: readonly number[];
-  /** How many agents its tasks may use. */
+  /** The least and the most agents that the request's tasks may use. */
   readonly agents: { readonly min: number; readonly max: number };
   /** The most tasks on one agent. */
   readonly mostPerAgent: number;
-  /** If it may use only some GPUs of the agent: their model, and how many are free, in thousandths. Else null. */
+  /** If the request may use only some of the agent's GPUs, returns their model and free thousandths. Otherwise null. */
   gpusOn(agentId: string): { readonly model: string; readonly free: number } | null;
 }
 
 const ANY_AGENTS = { min: 1, max: Infinity };
 
-/** Null unless the request has a layout or a model of GPUs, and agents have all its resources. */
+/** Returns the shape of a request with a layout or a GPU model. Null for other requests, and for unknown resources. */
 function resolvedShapeOf(state: AllocatorState, record: RequestRecord): Shape | null {
   const { cache } = state.scheduler;
   if (cache === null || !isQueued(record) || (record.queued.layout ?? record.queued.gpuModel) === undefined)
@@ -94,7 +94,7 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
   };
 }
 
-/** The resources without what exceeds the need of so many tasks. A stated demand may need any port, so it keeps all. */
+/** Removes from `resources` what this many tasks do not need. Stated demand keeps all ports, as it may need any. */
 export function partFor(state: AllocatorState, record: RequestRecord, tasks: number, resources: Resources): Resources {
   const scalars = resources.scalarQuantities();
   const needed = [...record.resources].filter(([name]) => scalars.has(name));

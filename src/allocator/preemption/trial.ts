@@ -31,7 +31,7 @@ export interface Trial {
   readonly placed: ReadonlyMap<string, number>;
   /** What would be released, on any agent. */
   readonly released: readonly OfRole[];
-  /** What the rooms of other preemptions would take of that. */
+  /** The part of the released resources that other preemptions would take. */
   readonly taken?: readonly OfRole[];
 }
 
@@ -41,7 +41,7 @@ export interface TrialResult {
   readonly offers: readonly (Offer & { readonly tasks: number })[];
 }
 
-/** `needOn`: what tasks with a layout take on an agent; null for other tasks. */
+/** Runs a trial. `needOn` returns what tasks with a layout take on an agent, and is null for other tasks. */
 export function runTrial(
   state: AllocatorState,
   client: Client,
@@ -104,7 +104,7 @@ function offersOnFork(
   }));
 }
 
-/** The usable agents that may be offered; with `near`, those with the same value as the first. */
+/** Returns the trial's agents that may be offered. With `near`, only those with the first agent's value remain. */
 function agentsOf(state: AllocatorState, { near }: RequestRecord, { usable }: Trial): AgentRecord[] {
   const known = [...usable.keys()].flatMap((id) => state.agents.get(id) ?? []);
   const agents = known.filter((agent) => isOfferable(state, agent));
@@ -124,7 +124,7 @@ function loadAfter(state: AllocatorState, { released, taken = [] }: Trial): Quot
   return load;
 }
 
-/** A role gets resources, or with -1 releases them. */
+/** Updates consumption and headroom for resources that a role gets (`sign` 1) or releases (`sign` -1). */
 function consume(load: QuotaLoad | null, role: string, resources: Resources, sign: 1 | -1): void {
   if (load === null) return;
 

@@ -1,13 +1,14 @@
 /**
- * The engine's numbers of descriptors (engine/descriptors.ts). Each size of an indivisible resource has a number of its
- * own. So has each variant of a resource's details, which offers must keep although the arithmetic ignores them.
+ * Assigns the engine's numbers to resource descriptors (engine/descriptors.ts). Each size of an indivisible resource
+ * gets its own number. So does each variant of a resource's details: arithmetic ignores them, but offers must keep
+ * them.
  */
 import type { Descriptor } from '../../resources/descriptor.js';
 import type { Lot } from '../../resources/lot.js';
 import { LotFlag } from '../engine/opcodes.js';
 import type { EngineProgram } from './program.js';
 
-/** The numbers of the names in a descriptor. */
+/** Looks up the engine's numbers for the resource name and the role in a descriptor. */
 interface NameNumbers {
   kindIfKnown(name: string): number | undefined;
   role(name: string): number;
@@ -15,14 +16,14 @@ interface NameNumbers {
 
 export interface NumberedDescriptor {
   readonly number: number;
-  /** The number of the first variant. */
+  /** The number of the first variant of this resource. All variants of a resource have the same identity. */
   readonly identity: number;
   readonly descriptor: Descriptor;
   /** The size of an indivisible resource; 0 for others. */
   readonly sizeMilli: number;
 }
 
-/** So many UTF-16 units of a key fit into one exact number. */
+/** This many UTF-16 code units of a key fit into one double without rounding. */
 const UNITS_PER_NUMBER = 3;
 const UNIT_VALUES = 2 ** 16 + 1;
 
@@ -87,7 +88,7 @@ function flagsOf(descriptor: Descriptor): number {
   return flags;
 }
 
-/** Positive numbers that compare as the text does, so that an engine keeps lots in the order of `Resources`. */
+/** Encodes text as positive numbers that sort like the text, so that an engine orders lots as `Resources` does. */
 function sortKeyOf(text: string): number[] {
   const key: number[] = [];
   for (let start = 0; start < text.length; start += UNITS_PER_NUMBER) {

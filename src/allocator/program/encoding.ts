@@ -25,7 +25,7 @@ export class Encoding {
   readonly codec: ValueCodec;
   private readonly kindNumbers = new Numbering();
   private readonly roles = new Numbering();
-  /** The last value whose names were looked up and have numbers. */
+  /** The last value for which `knowsKindsOf` returned true. */
   private lastKnown = Resources.EMPTY;
 
   constructor(
@@ -39,7 +39,7 @@ export class Encoding {
     return this.program.engine.kinds;
   }
 
-  /** The number of used numbers, to decide whether to renumber. */
+  /** How many descriptors, set items and roles have a number. The allocator renumbers when this grows too much. */
   get size(): number {
     return this.codec.size + this.roles.size;
   }
@@ -48,7 +48,7 @@ export class Encoding {
     return this.kindNumbers.names.slice();
   }
 
-  /** Whether all these names have numbers, or fit. */
+  /** Whether the engine has enough kinds to give each of these names a number. */
   hasRoomFor(names: ReadonlySet<string>): boolean {
     let fresh = 0;
     for (const name of names) if (this.kindNumbers.get(name) === undefined) fresh++;
@@ -119,8 +119,8 @@ export class Encoding {
   }
 
   /**
-   * Adds `sign` times the scalars of `resources` (shared ones left out) to `all`, and those quota governs to
-   * `governed`.
+   * Adds `sign` times the unshared scalars of `resources` to `all`. Adds those that count towards quota (unreserved and
+   * not revocable) to `governed` too.
    */
   sumInto(resources: Resources, sign: number, all: MutableVector, governed: MutableVector): void {
     for (const lot of resources.lots) {

@@ -1,9 +1,9 @@
 /**
- * The engine's ledger in terms of `Resources`: what is free, held and filtered on agents. Agents and clients are given
- * by number. Changes are buffered; a question flushes them.
+ * Wraps the engine's ledger, which records the free, held and filtered resources of agents, in terms of `Resources`.
+ * Agents and clients are given by number. Changes are buffered, and each query flushes them.
  *
- * Every change of the ledger passes through here, or is reported with `noteChange` or `noteGrant`. So the answers to the two frequent
- * questions can be kept until the agent changes.
+ * Every change of the ledger passes through here, or is reported with `noteChange` or `noteGrant`. So an agent's free
+ * resources and holdings can be cached until that agent changes.
  */
 import { MeteError } from '../../base/errors.js';
 import { Resources } from '../../resources/resources.js';
@@ -21,7 +21,7 @@ export interface AgentHoldings {
   readonly holdings: readonly Resources[];
 }
 
-/** Bits for what is known of an agent without asking the engine. Any change clears them. */
+/** Flags for what is cached about an agent. Any change of the agent clears them. */
 const Known = { FREE: 1, OVERCOMMITTED: 2, UNCHANGED_SINCE_GRANT: 4 } as const;
 
 export class EngineLedger {
@@ -37,13 +37,13 @@ export class EngineLedger {
     private readonly clients: ClientColumns,
   ) {}
 
-  /** Call it for an agent that a RELEASE changes, or that was removed. */
+  /** Invalidates the cache for an agent. Call it when `Op.RELEASE` changes the agent, or when it is removed. */
   noteChange(agent: number): void {
     if (agent < this.known.length) this.known[agent] = 0;
     if (agent === this.lastAgent) this.lastAgent = -1;
   }
 
-  /** Call it for each grant of a cycle. */
+  /** Invalidates the cache for an agent, and marks it as just granted. Call it for each grant of a cycle. */
   noteGrant(agent: number): void {
     this.reserve(agent);
     this.noteChange(agent);
@@ -59,13 +59,13 @@ export class EngineLedger {
     for (let at = 0; at < agents.length; at++) this.noteChange(agents[at]!);
   }
 
-  /** Gives resources to a client, and counts them with so many grants in the sorters. */
+  /** Gives resources to a client, and adds `grants` to its count of grants in the sorters. */
   hold(client: number, agent: number, resources: Resources, grants: number): void {
     this.program.addHolding(client, agent, grants, this.pack(resources));
     this.noteChange(agent);
   }
 
-  /** Replaces what frameworks that are no clients yet hold on an agent. */
+  /** Replaces the resources on an agent that are held by frameworks that have not been added yet. */
   setUnclaimed(agent: number, holdings: readonly { readonly resources: Resources }[]): void {
     this.program.dropUnclaimed(agent);
     for (const { resources } of holdings) this.program.addUnclaimed(agent, this.pack(resources));
@@ -86,7 +86,7 @@ export class EngineLedger {
     this.noteChange(agent);
   }
 
-  /** Releases all that a client holds, and returns the agents. */
+  /** Releases all that a client holds, and returns the numbers of the affected agents. */
   releaseClient(client: number): number[] {
     const output = this.program.ask(Op.RELEASE_CLIENT, client);
     const agents = Array.from(output.subarray(1, 1 + output[0]!));
@@ -100,7 +100,7 @@ export class EngineLedger {
     return this.free[agent]!;
   }
 
-  /** Whether the agent's total lacks a part of its holdings. Released resources may then not become free. */
+  /** Whether more is held on the agent than its total contains. Released resources may then not become free. */
   isOvercommitted(agent: number): boolean {
     return (this.readFree(agent) & Known.OVERCOMMITTED) !== 0;
   }
@@ -151,7 +151,7 @@ export class EngineLedger {
     return { agent: output[0]!, resources: this.codec.unpack(output, 1) };
   }
 
-  /** Asks for the agent's free resources unless they are known. Returns what is known then. */
+  /** Reads the agent's free resources from the engine unless they are cached. Returns the agent's `Known` flags. */
   private readFree(agent: number): number {
     this.reserve(agent);
     if ((this.known[agent]! & Known.FREE) !== 0) return this.known[agent]!;

@@ -33,7 +33,7 @@ export interface ProgramRequest {
   readonly entries: readonly (readonly [kind: number, amount: number])[];
 }
 
-/** Long lists of agents go to the engine in parts of this size, so that the used part of the buffer stays cached. */
+/** Long lists of agents are sent in chunks of this size, so that the used part of the buffer stays in the CPU cache. */
 const AGENTS_AT_ONCE = 512;
 
 export class EngineProgram {
@@ -88,7 +88,10 @@ export class EngineProgram {
     return this.engine.amounts;
   }
 
-  /** Begins an operation that has a value after `before` numbers, and `after` numbers behind it. Writes the value. */
+  /**
+   * Reserves space for an operation with `before` numbers, a packed value, and `after` more numbers. Writes only the
+   * value, which starts at `value[from]`; the caller writes the rest.
+   */
   private beginWithValue(before: number, value: Packed, from: number, after = 0): Float64Array {
     const length = 1 + (value[from]! | 0);
     const ops = this.begin(before + length + after);
@@ -153,7 +156,7 @@ export class EngineProgram {
     this.write(Op.SET_NODE_LABEL, node, label);
   }
 
-  /** Past use, which counts as a part of the dominant share. */
+  /** Sets a node's past use, which the engine adds to its dominant share. */
   setNodeUsage(node: number, usage: number): void {
     this.write(Op.SET_NODE_USAGE, node, usage);
   }
@@ -170,17 +173,19 @@ export class EngineProgram {
     this.writeVector(ops, vector);
   }
 
-  /** Adds to a node and its ancestors. */
+  /** Adds grants and amounts to a node and its ancestors. */
   allocate(node: number, grants: number, vector: Vector): void {
     this.nodeAmounts(Op.ALLOCATE, node, grants, vector);
   }
 
-  /** Adds to one node alone. */
+  /** Adds grants and amounts to one node, but not to its ancestors. */
   adjustNode(node: number, grants: number, vector: Vector): void {
     this.nodeAmounts(Op.ADJUST_NODE, node, grants, vector);
   }
 
-  /** Counts amounts some times for a client, without the ledger; `governed` is the part under quota. */
+  /**
+   * Counts `times` the vector as held by a client, bypassing the ledger. `governed` is the part that counts for quota.
+   */
   hold(client: number, grants: number, times: number, vector: Vector, governed: Vector): void {
     const ops = this.begin(3 + 2 * this.engine.kinds);
     ops[this.at++] = Op.HOLD;
@@ -234,12 +239,12 @@ export class EngineProgram {
     this.write(Op.SET_CLIENT, client, node, role, lacks, can, minimum, constraint);
   }
 
-  /** Remaining grants of a client; -1: unlimited. */
+  /** Sets how many more grants a client may get. -1 means no limit. */
   setRoom(client: number, room: number): void {
     this.write(Op.SET_ROOM, client, room);
   }
 
-  /** Grants that a client may get without room, in cycles that allow it. */
+  /** Sets how many grants a client may get beyond its limit, in cycles that allow overdrafts. */
   setOverdraft(client: number, grants: number): void {
     this.write(Op.SET_OVERDRAFT, client, grants);
   }
@@ -249,7 +254,7 @@ export class EngineProgram {
     this.write(Op.ALLOW_OVERDRAFT);
   }
 
-  /** What a client waits for; null: it states nothing. */
+  /** Sets the requests that a client waits for. Null means that it states no demand. */
   setDemand(client: number, requests: readonly ProgramRequest[] | null): void {
     const operands = [client, requests?.length ?? -1];
     for (const { constraint, wanted, entries } of requests ?? []) {
@@ -264,7 +269,7 @@ export class EngineProgram {
     this.write(Op.MARK_GANG, client);
   }
 
-  /** Grants after which a cycle ends; 0: unlimited. */
+  /** Sets the number of grants after which a cycle ends. 0 means no limit. */
   setMostGrants(grants: number): void {
     this.write(Op.SET_MOST_GRANTS, grants);
   }
@@ -327,7 +332,7 @@ export class EngineProgram {
     });
   }
 
-  /** Descriptors are defined in the order of their numbers. */
+  /** Defines a descriptor in the engine. REQUIRES: descriptors are defined in the order of their numbers. */
   defineDescriptor(number: number, { kind, flags, role, unit, key }: Omit<EngineDescriptor, 'identity'>): void {
     const ops = this.begin(8 + key.length);
     ops.set([Op.DEFINE_DESCRIPTOR, number, -1, kind, flags, role, unit, key.length], this.at);
@@ -398,7 +403,7 @@ export class EngineProgram {
     ops[this.at++] = value;
   }
 
-  /** Returns the output. */
+  /** Releases the staged returns, or only validates them if `isCheck` is set. Returns the engine's output. */
   release(isCheck: boolean): Float64Array {
     const ops = this.begin(2);
     ops[this.at++] = Op.RELEASE;
@@ -406,7 +411,7 @@ export class EngineProgram {
     return this.output();
   }
 
-  /** Returns the output. */
+  /** Runs an operation with one or two operands, and returns the engine's output. */
   ask(code: Question, first: number, second?: number): Float64Array {
     const ops = this.begin(3);
     ops[this.at++] = code;
@@ -415,13 +420,13 @@ export class EngineProgram {
     return this.output();
   }
 
-  /** Returns the output. */
+  /** Adds a filter, and returns the engine's output, which starts with the number of the refusal. */
   addFilter(client: number, agent: number, value: Packed): Float64Array {
     this.writeWithValue(value, Op.ADD_FILTER, client, agent);
     return this.output();
   }
 
-  /** Returns the output. */
+  /** Returns the numbers of the agent's refusals that contain the value. A negative number ends the list. */
   findRefusals(agent: number, value: Packed): Float64Array {
     this.writeWithValue(value, Op.FIND_REFUSALS, agent);
     return this.output();
@@ -434,7 +439,7 @@ export class EngineProgram {
     ops[this.at++] = client;
   }
 
-  /** Alternatives of (kind, amount) pairs. */
+  /** Defines a minimum for offers: a list of alternatives, each of which is a list of (kind, amount) pairs. */
   setMinimum(minimum: number, alternatives: readonly (readonly (readonly [number, number])[])[]): void {
     const operands = [minimum, alternatives.length];
     for (const alternative of alternatives) {

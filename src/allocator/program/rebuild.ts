@@ -108,13 +108,13 @@ export function rebuildEngine(state: AllocatorState, kinds: number, changed: Par
   const contents = [...trees(state)].flatMap((tree) => contentsOf(old.engine, tree, names));
   const program = newProgram({ ...state.settings, ...changed }, kinds, () => state.encoding.kindNames());
   state.encoding = new Encoding(program, state.sharedValues);
-  // All at once, also those not needed now: capacity is computed from their number.
+  // Number all kinds now, even those not needed yet, because `hasRoomFor` relies on the count of numbered kinds.
   for (const name of kindsInUse(state)) state.encoding.kind(name);
   state.program = program;
   state.minimums.sets.length = 1;
   state.minimums.numbers.clear();
   state.constraints = noConstraints();
-  // The plan does not change by this.
+  // Resending the state marks the plan as stale although nothing changes, so the flag is restored afterwards.
   const { isStale } = state.scheduler;
   resend(state);
   copyLedger(state);
@@ -179,13 +179,13 @@ function resend(state: AllocatorState): void {
     }
   }
 
-  // Holdings add their part of the consumption when the ledger is copied.
+  // Send only reservations as consumption. Holdings add their part when the ledger is copied.
   const topRoles = [...state.roleTree.roles()].filter(({ parent }) => parent === null);
   sendQuotas(state, new Map(topRoles.map(({ name, reserved }) => [name, encoding.vector(reserved)])));
   state.totals.changed = true;
 }
 
-/** Fills the new engine's ledger from that of the old one. REQUIRES: it knows all agents and clients. */
+/** Copies the old engine's ledger to the new engine. REQUIRES: the new engine knows all agents and clients. */
 function copyLedger(state: AllocatorState): void {
   const { agents, scheduler } = state;
   const ledger = new EngineLedger(state.program, state.encoding.codec, state.clients);
@@ -201,7 +201,7 @@ function copyLedger(state: AllocatorState): void {
   state.ledger = agents.ledger = ledger;
 }
 
-/** Restores the content of every node; holdings have been counted already. */
+/** Restores each node's grants and amounts. Only the difference is added, as holdings have been counted already. */
 function restoreContents({ program, encoding }: AllocatorState, contents: readonly NodeContent[]): void {
   program.flush();
   const nodeValues = new Float64Array(2 + program.engine.kinds);

@@ -16,7 +16,7 @@ export function agentCan(agent: AgentProfile, capability: string): boolean {
   return agent.capabilities === 'all' || agent.capabilities.has(capability);
 }
 
-/** Whether the agent is in another region than the master; not without a domain. */
+/** Whether the agent is in another region than the master. False if either has no fault domain. */
 function isRemote(state: AllocatorState, agent: AgentProfile): boolean {
   const home = state.settings.domain;
   return agent.domain !== null && home !== null && agent.domain.region !== home.region;
@@ -35,7 +35,7 @@ export function isOfferable(state: AllocatorState, agent: AgentRef): boolean {
   return state.agents.profiles[agent.index]!.active && isWhitelisted(state, agent);
 }
 
-/** The capabilities that the agent requires. */
+/** Returns the `AgentBar` flags of an agent: the properties that bar some clients from its offers. */
 export function barsOf(state: AllocatorState, agent: AgentProfile): number {
   let bars = 0;
   if (state.settings.filterGpuResources && agent.total.get('gpus') > 0) bars |= AgentBar.GPU;
@@ -71,7 +71,7 @@ export function sendTotals({ encoding, families, program, totals }: AllocatorSta
   families.isStale = true;
 }
 
-/** The capabilities that an agent requires and a client of the role lacks. */
+/** Returns the `AgentBar` flags that this client cannot accept. It is not offered agents with any of them. */
 export function lacksOf(framework: FrameworkRecord, role: string): number {
   let lacks = 0;
   if (!framework.capabilities.has('GPU_RESOURCES')) lacks |= AgentBar.GPU;

@@ -1,4 +1,4 @@
-/** Tells the engine the families of its agents. That reads all agents, so it waits until a demand is stated. */
+/** Sends the agents' families to the engine. This reads all agents, so it is put off until a client states demand. */
 import type { Resources } from '../../resources/resources.js';
 import { type AgentSize, Families } from '../agents/families.js';
 import type { EngineFamily } from '../engine/family-table.js';
@@ -18,9 +18,9 @@ interface EqualAgents {
 export class SentFamilies {
   /** Whether the engine has ever had a demand to serve. */
   areNeeded = false;
-  /** Whether agents have come, gone or changed since the engine got the families. */
+  /** Whether agents have been added, removed or changed since the families were last sent. */
   isStale = true;
-  /** The engine that has the families, and the number that it has for each agent. */
+  /** The program to which the families were sent. `sent` has the family that it was given for each agent. */
   private program: EngineProgram | null = null;
   private sent = new Int32Array(0);
 
@@ -41,7 +41,7 @@ export class SentFamilies {
       return;
     }
 
-    // The engine gets a family for each tier in which it has agents. These are numbered by tier, then by ratio.
+    // A family becomes one engine family for each tier in which it has agents. Number them by tier, then by ratio.
     const count = families.ratios.length;
     const keys = groups.map(({ size }) => tierOf(families, size) * count + families.familyOf(size));
     const usedKeys = [...new Set(keys)].sort((a, b) => a - b);
@@ -83,7 +83,7 @@ function groupByTotal({ agents }: AllocatorState): EqualAgents[] {
   return [...groups.values()];
 }
 
-/** Revocable resources do not count: no stated demand gets them. */
+/** Returns an agent's size without its revocable cpus and memory, because stated demand never gets those. */
 function sizeOf(total: Resources): AgentSize {
   const firm = total.nonRevocable();
   return { cpus: firm.get('cpus'), mem: firm.get('mem'), hasGpus: total.get('gpus') > 0 };

@@ -1,6 +1,6 @@
 /**
  * Converts between `Resources` and the packed form that engines use: a length, then lots (engine/packed-lots.ts). A
- * codec only ever learns numbers, so it can unpack what its engine has written at any later time.
+ * codec never forgets or reuses a number, so it can unpack its engine's output at any later time.
  */
 import { mix32 } from '../../base/mix32.js';
 import { type Lot, makeLot, scalarLot } from '../../resources/lot.js';
@@ -12,7 +12,7 @@ import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
 import type { DescriptorNumbers, NumberedDescriptor } from './descriptor-numbers.js';
 import { Numbering } from './numbering.js';
 
-/** The slots for the lots that were unpacked lately. */
+/** The number of slots in the cache of recently unpacked lots. */
 const RECENT_LOTS = 16_384;
 
 export class ValueCodec {
@@ -22,7 +22,7 @@ export class ValueCodec {
   private packedValue: Resources | null = null;
   /** The descriptor that the last value had at each position. The next value usually has the same. */
   private readonly usual: NumberedDescriptor[] = [];
-  /** Lots by a hash of their descriptor and amount. Most recur, and each new one burdens the garbage collector. */
+  /** Caches unpacked lots by a hash of descriptor and amount. Most lots recur, so this saves garbage collection. */
   private readonly recentLots = new Array<Lot | undefined>(RECENT_LOTS);
 
   constructor(
@@ -35,7 +35,9 @@ export class ValueCodec {
     return this.descriptors.list.length + this.items.size;
   }
 
-  /** The packed value, from position 0 on and valid until the next call; null if one of its names has no number. */
+  /**
+   * Packs a value into a shared buffer that is valid until the next call. Returns null if a resource name is unknown.
+   */
   pack(resources: Resources): Float64Array | null {
     if (resources === this.packedValue) return this.packed;
     this.packedValue = null;
@@ -53,7 +55,7 @@ export class ValueCodec {
     return this.packed;
   }
 
-  /** The value that begins at this position. */
+  /** Unpacks the value that starts at `numbers[at]`. */
   unpack(numbers: Float64Array, at: number): Resources {
     const end = valueEnd(numbers, at);
     let count = 0;
@@ -158,7 +160,7 @@ export class ValueCodec {
   }
 }
 
-/** Whether the packed lot at this position, which has this descriptor, equals the lot. Never for a set. */
+/** Whether `lot` equals the packed lot at `numbers[at]`, whose descriptor is given. Always false for a set. */
 function isPacked(lot: Lot, { descriptor, sizeMilli }: NumberedDescriptor, numbers: Float64Array, at: number): boolean {
   if (lot.descriptor !== descriptor) return false;
 
@@ -176,7 +178,7 @@ export function valueEnd(numbers: Float64Array, at: number): number {
   return at + 1 + (numbers[at]! | 0);
 }
 
-/** The same number in V8's form for small integers, if it is one. A double in a lot would be an object of its own. */
+/** Converts a double to V8's small integer form if possible. V8 would store a double in a lot as a separate object. */
 function asInteger(number: number): number {
   const small = number | 0;
   return small === number ? small : number;

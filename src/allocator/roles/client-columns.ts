@@ -7,7 +7,7 @@ import { NodeState } from '../engine/opcodes.js';
 import type { Client } from '../model.js';
 
 export class ClientColumns {
-  /** Undefined if the number is free. */
+  /** The client objects by number. A free number has none. */
   readonly records: (Client | undefined)[] = [];
   readonly frameworkIds: string[] = [];
   readonly roles: string[] = [];
@@ -32,12 +32,14 @@ export class ClientColumns {
     this.firstFilter[index] = -1;
   }
 
-  /** `===` would read the strings to learn their type, and miss the cache. */
+  /**
+   * Whether a client has these names. `Object.is` is used because `===` reads the strings, which misses the CPU cache.
+   */
   hasNames(index: number, frameworkId: string, role: string): boolean {
     return Object.is(this.frameworkIds[index], frameworkId) && Object.is(this.roles[index], role);
   }
 
-  /** Call it when the activity or the demand of a client has changed. */
+  /** Updates `takesAll`. Call it when a client is activated or deactivated, or its demand changes. */
   refresh({ index, node, demand }: Client): void {
     this.takesAll[index] = demand === null && node.state === NodeState.ACTIVE ? 1 : 0;
   }

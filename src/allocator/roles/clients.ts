@@ -117,6 +117,6 @@ function setClientActive(state: AllocatorState, client: Client, active: boolean)
   role.frameworks.setActive(framework.id, active);
   state.clients.refresh(client);
   role.activeClients += active ? 1 : -1;
-  // H-DRF sets saturated clients aside, so it needs the roles without demand.
+  // H-DRF treats roles without active clients differently, so only this sorter needs them marked as inactive.
   if (state.settings.roleSorter === 'hdrf') state.roleSorter.setActive(role.name, role.activeClients > 0);
 }

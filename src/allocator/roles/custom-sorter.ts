@@ -6,9 +6,9 @@ import { weightedShare } from '../engine/share-order.js';
 
 /** A sorter of your own; see docs/tools/sorters.md. It needs the TypeScript engine. */
 export interface CustomSorter {
-  /** For errors, snapshots and journals, such as the path of its module. */
+  /** Names the sorter in errors, snapshots and journals. It can be the path of the sorter's module. */
   readonly name: string;
-  /** Of its code, so that results and journals show when that has changed. */
+  /** The hash of the sorter's code, so that results and journals show when the code has changed. */
   readonly sha256?: string;
   readonly key: SortKey;
   /**
@@ -26,7 +26,7 @@ export function isCustomSorter(value: unknown): value is CustomSorter {
   return isObject(value) && typeof value['name'] === 'string' && typeof value['key'] === 'function';
 }
 
-/** A built-in sorter has only a name. */
+/** Identifies a sorter. A built-in sorter has a name but no hash. */
 export type SorterIdentity = Pick<CustomSorter, 'name' | 'sha256'>;
 
 export function sorterIdentity(sorter: string | SorterIdentity = 'drf'): SorterIdentity {
@@ -61,7 +61,7 @@ const drfKey: SortKey = (allocation, totals, weight) => {
   return weightedShare(Math.max(0, ...shares), 0, weight);
 };
 
-/** The key of a custom sorter, which is never NaN; null for a built-in sorter. */
+/** Wraps a custom sorter's key function so that it never returns NaN. Returns null for a built-in sorter. */
 export function checkedKey(sorter: string | CustomSorter): SortKey | null {
   if (typeof sorter === 'string') return null;
 

@@ -41,7 +41,7 @@ interface CheckedUpdate {
   constraintsSource: unknown;
 }
 
-/** A copy by JSON, as in snapshots: values that JSON drops, and later changes by the caller, must have no effect. */
+/** Copies constraints through JSON, as a snapshot does, so that non-JSON values and later changes have no effect. */
 function copyOf(constraints: unknown): unknown {
   try {
     return JSON.parse(JSON.stringify(constraints));
@@ -182,7 +182,7 @@ export function updateFramework(state: AllocatorState, id: string, update: Frame
   const framework = frameworkOf(state, id);
   const checked = checkFramework(state, update);
   const demands = checkDemands(state, update);
-  // Before the roles change: what a gang has gathered goes back in its role.
+  // Replace the demand before the roles change, because a gang must release its pieces in its old role.
   for (const client of framework.clients.values()) {
     const isKept = update.demand === 'unchanged' && checked.roles.has(client.role.name);
     if (!isKept) replaceDemand(state, client, demands.get(client.role.name) ?? null);
@@ -210,7 +210,7 @@ export function updateFramework(state: AllocatorState, id: string, update: Frame
   for (const role of revived) state.filters.dropKind(framework.clients.get(role)!, 'declined');
 }
 
-/** The named roles of a framework, all for an empty list. */
+/** Checks that the framework is subscribed to these roles, and returns them. An empty list means all its roles. */
 export function rolesOf(framework: FrameworkRecord, roles: readonly string[]): readonly string[] {
   checkRoleNames('roles', roles);
   for (const role of roles) {
@@ -251,7 +251,7 @@ export function reviveOffers(state: AllocatorState, id: string, roles: readonly 
   triggerAll(state);
 }
 
-/** States what a framework waits for in a role, in place of what it stated before; null: nothing is stated. */
+/** Replaces what a framework waits for in a role. Null means that it states no demand. */
 export function setDemand(
   state: AllocatorState,
   id: string,
@@ -271,7 +271,7 @@ export function setDemand(
   if (framework.active) triggerAll(state);
 }
 
-/** Accepted and ignored, as in Mesos' hierarchical allocator; the ids must be known. */
+/** Checks that the framework and the agents exist, and otherwise ignores the call, as Mesos' allocator does. */
 export function requestResources(
   state: AllocatorState,
   frameworkId: string,

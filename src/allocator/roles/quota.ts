@@ -16,7 +16,7 @@ function quotaError(role: string, field: string, value: unknown, reason: string,
   return new MeteError('INVALID_QUOTA', { field: `quota of ${role}: ${field}`, value, reason, hint });
 }
 
-/** Checks a quota by itself; the master checks the cluster's capacity. */
+/** Checks that a quota is valid in itself. It is not compared with the cluster's capacity here. */
 export function checkQuota(role: string, quota: Quota): void {
   validateRole(role);
   if (topLevelRole(role) !== role) {
@@ -38,7 +38,7 @@ export function checkQuota(role: string, quota: Quota): void {
   }
 }
 
-/** Checks quotas by themselves, and the number of names in the cluster. */
+/** Checks each quota, and that their resource names do not exceed the cluster's limit on names. */
 export function checkQuotas(state: AllocatorState, quotas: ReadonlyMap<string, Quota>): void {
   for (const [role, quota] of quotas) checkQuota(role, quota);
   const names = [...quotas.values()].flatMap((quota) => [...quota.guarantees.keys(), ...quota.limits.keys()]);

@@ -32,7 +32,7 @@ export interface Role {
 
 export class RoleTree {
   private readonly byName = new Map<string, Role>();
-  /** How often reserved scalars have changed. */
+  /** Counts the changes of reservations, so that caches can tell when they are stale. */
   reservationChanges = 0;
 
   /** Called when the quantities reserved to a top-level role change; for counting quota consumption. */
@@ -122,12 +122,12 @@ export class RoleTree {
     this.removeIfEmpty(role);
   }
 
-  /** 1 for a role that is not in the tree. */
+  /** Returns a role's weight, which is 1 for a role that is not in the tree. */
   weight(role: string): number {
     return this.byName.get(role)?.weight ?? 1;
   }
 
-  /** No guarantees and no limits for a role that is not in the tree. */
+  /** Returns a role's quota, which is empty for a role that is not in the tree. */
   quota(role: string): Quota {
     return this.byName.get(role)?.quota ?? NO_QUOTA;
   }

@@ -1,9 +1,10 @@
 /**
- * The names of a sorter: paths, virtual leaves and labels for the nodes of an engine.
+ * Maps the paths of a sorter's clients to a tree of nodes in the engine.
  *
  * A path `a/b` is a leaf below an internal node `a`. A client that is also a parent has a virtual leaf named `.` below
- * its own node, so that it competes with its children; when the children are removed, the leaf merges back. Siblings
- * have labels in the byte order of their names, with gaps, so that adding one rarely renumbers.
+ * its own node, so that it competes with its children; when the children are removed, the leaf merges back. The engine
+ * orders siblings by numeric labels, which follow the byte order of their names. Labels have gaps, so that adding a
+ * sibling rarely renumbers the others.
  */
 import { insertionPoint } from '../../base/insertion-point.js';
 import { compareUtf8 } from '../../base/utf8.js';
@@ -24,7 +25,7 @@ export interface TreeNode {
   label: number;
 }
 
-/** The minimum distance beyond the known numbers at which an engine accepts a new one. */
+/** An engine accepts a new id that is at least this far beyond the ids it already knows. */
 const KNOWN_AT_ONCE = 4096;
 
 /** Allocates small integers and reuses released ones. */
@@ -36,7 +37,10 @@ export class Ids {
     return this.free.pop() ?? this.next++;
   }
 
-  /** Not with `map`: its lists change their kind when it is compiled, and all loops over them are compiled again. */
+  /**
+   * Takes `count` ids. It avoids `map`, whose arrays change their V8 element kind once it is optimized, which forces
+   * all loops over them to be compiled again.
+   */
   takeMany(count: number): number[] {
     const ids = new Array<number>(count);
     for (let i = 0; i < count; i++) ids[i] = this.take();
@@ -48,8 +52,9 @@ export class Ids {
   }
 
   /**
-   * Engines accept no number far beyond those they know. If ours must be sent to a new engine and many smaller ones are
-   * free, this uses some of them briefly: `useOnce` adds and removes something.
+   * Prepares a new engine for these ids. An engine rejects an id far beyond those it knows, which can happen if many
+   * smaller ids are free. So this steps up through the range; `useOnce` must add and remove an object with the given
+   * id.
    */
   makeKnown(useOnce: (id: number) => void): void {
     for (let id = KNOWN_AT_ONCE - 1; id < this.next; id = 2 * id + KNOWN_AT_ONCE) useOnce(id);
@@ -58,7 +63,7 @@ export class Ids {
 
 export class SorterTree {
   readonly root: TreeNode;
-  /** Changes with the nodes and their weights. */
+  /** A counter that increases whenever a leaf is added or removed, or a weight is set. */
   version = 0;
   /** The largest weight that a node has ever had. */
   largestWeight = 1;
@@ -92,7 +97,7 @@ export class SorterTree {
     return leaf;
   }
 
-  /** Makes internal nodes of a path and of those above it; returns that of the path. */
+  /** Makes a path and all its ancestors internal nodes, creating them if needed. Returns the node of the path. */
   private addParents(path: string): TreeNode {
     let node = this.root;
     let prefix = '';
@@ -151,7 +156,9 @@ export class SorterTree {
     this.ids.giveBack(child.id);
   }
 
-  /** `path` is null for a virtual leaf, which weighs 1. `place` is that among the siblings, if it is known. */
+  /**
+   * Adds a node. `path` is null for a virtual leaf, whose weight is 1. `place` is its index among siblings, if known.
+   */
   private addChild(parent: TreeNode, name: string, path: string | null, state: number, place?: number): TreeNode {
     const siblings = parent.children;
     const at = place ?? this.placeOf(siblings, name);
@@ -159,7 +166,7 @@ export class SorterTree {
     siblings.splice(at, 0, node);
     const before = at === 0 ? 0 : siblings[at - 1]!.label;
     const after = at === siblings.length - 1 ? before + 2 * LABEL_GAP : siblings[at + 1]!.label;
-    // Names often come in ascending order. Halving the gap for each of them would use it up after 50.
+    // Names often arrive in ascending order. Halving the gap each time would exhaust it after 50, so take less of it.
     const isInRun = at > 0 && siblings[at - 1] === this.lastAdded;
     node.label = before + (after - before) / (isInRun ? RUN_PARTS : 2);
     this.lastAdded = node;

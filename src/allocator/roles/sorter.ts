@@ -33,19 +33,19 @@ function unknown(client: string): MeteError {
   });
 }
 
-/** A function of its own, so that V8 compiles the loop after a few sorts. */
+/** Maps node numbers to paths. This is a separate function so that V8 optimizes the loop after a few sorts. */
 function namesOf(nodes: Int32Array, count: number, paths: readonly string[]): string[] {
   const names = paths.slice(0, count);
   for (let i = 0; i < count; i++) names[i] = paths[nodes[i]!]!;
   return names;
 }
 
-/** What both sorters share; they differ in `sortInto`. */
+/** The base class of the sorters, which differ in `sortInto`. */
 abstract class Sorter {
   protected readonly program: EngineProgram;
   protected readonly tree: SorterTree;
   private readonly encoding: Encoding;
-  /** By client and agent. A client gets its entry when it is first needed. */
+  /** The allocated resources by client and agent. A client's entry is created on first use. */
   private readonly allocations = new Map<string, Map<string, Resources>>();
   private readonly agents = new Map<string, Quantities>();
   private readonly agentNumbers = new Map<string, number>();
@@ -56,7 +56,7 @@ abstract class Sorter {
   protected order = new Int32Array(64);
   /** The part of `order` that `sortNodes` has last returned. */
   private sorted: Int32Array | null = null;
-  /** For sums that are handed over at once. */
+  /** Scratch vectors that `countFor` reuses in every call. */
   private readonly all: Float64Array;
   private readonly governed: Float64Array;
 
@@ -114,7 +114,7 @@ abstract class Sorter {
     else this.mapNodes(client);
   }
 
-  /** Leaves move when a path gains or loses children: maps the nodes of a client and of those above it. */
+  /** Updates `pathOfNode` for a client and its ancestors, whose leaves move when a path gains or loses children. */
   private mapNodes(client: string): void {
     for (let path = client; path !== ''; path = path.slice(0, Math.max(0, path.lastIndexOf('/')))) {
       if (this.tree.has(path)) this.pathOfNode[this.tree.leafOf(path).id] = path;
@@ -161,7 +161,7 @@ abstract class Sorter {
 
   private countFor(leaf: TreeNode, agentId: string, resources: Resources, sign: 1 | -1, grants: number): void {
     const { all, governed } = this;
-    // `fill` takes longer for so few amounts.
+    // A loop is faster than `fill` for such short vectors.
     for (let k = 0; k < all.length; k++) all[k] = governed[k] = 0;
     this.encoding.sumInto(resources, sign, all, governed);
     this.program.allocate(leaf.id, grants, all);
@@ -174,7 +174,7 @@ abstract class Sorter {
     }
   }
 
-  /** Engines count shared copies by agent; agents here are names only. */
+  /** Assigns a number to an agent id, because the engine counts copies of shared lots by agent number. */
   private agentNumber(agentId: string): number {
     let number = this.agentNumbers.get(agentId);
     if (number === undefined) this.agentNumbers.set(agentId, (number = this.agentNumbers.size));

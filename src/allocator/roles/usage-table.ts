@@ -2,15 +2,15 @@
 
 export interface RoleUsage {
   readonly role: string;
-  /** Of the role and all roles below it. */
+  /** The past use of the role and all roles below it. */
   readonly usage: number;
-  /** Of the role itself. */
+  /** The past use of the role itself, without the roles below it. */
   readonly ownUsage: number;
 }
 
 export interface UsageTable {
   readonly halfLifeMs: number;
-  /** Steps until the clock of the allocator. */
+  /** The time up to which the usages have been updated, counted in steps. */
   steps: number;
   readonly roles: Map<string, RoleUsage>;
 }

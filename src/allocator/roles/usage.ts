@@ -65,7 +65,7 @@ function sharesOf(
   return [shares, ownShares];
 }
 
-/** The role of a virtual leaf `ads/.` */
+/** Returns the role of a virtual leaf: `ads` for the path `ads/.`. */
 function roleOf(path: string): string {
   return path.slice(0, -VIRTUAL_LEAF.length - 1);
 }
@@ -76,7 +76,7 @@ function sendNode({ usage, program }: AllocatorState, path: string, node: TreeNo
   program.setNodeUsage(node.id, (isVirtual ? known?.ownUsage : known?.usage) ?? 0);
 }
 
-/** Sends the usage of a role that has become a client, and of those above it: they may have new nodes. */
+/** Sends the usage of a role that was just added to the sorter, and of its ancestors, which may have new nodes. */
 export function sendUsage(state: AllocatorState, role: string): void {
   if (state.usage === null) return;
   for (let path = role; path !== ''; path = path.slice(0, Math.max(0, path.lastIndexOf('/')))) {

@@ -8,7 +8,7 @@ import type { Gang } from '../model.js';
 import type { GangsSnapshot } from './snapshot-format.js';
 import type { AllocatorState } from '../state.js';
 
-/** Undefined if there was no gang yet. */
+/** Returns the snapshot of the gangs, or undefined if there is no gang state to store. */
 export function takeGangs({ gangs }: AllocatorState): GangsSnapshot | undefined {
   const { queue, gathering, restUntilMs, offered } = gangs;
   if (queue.size === 0 && offered === 0 && restUntilMs === 0) return undefined;
@@ -35,7 +35,7 @@ function gatheringSnapshot({
   return { ...nameOf(gang), value: gang.value, untilMs, generation, pieces };
 }
 
-/** REQUIRES: frameworks with their demand, agents with what is held on them. */
+/** Restores the gangs. REQUIRES: frameworks with their demand, and agents with their holdings, are already restored. */
 export function restoreGangs(state: AllocatorState, snapshot: GangsSnapshot): void {
   const { gangs, frameworks } = state;
   const gangOf = ({ frameworkId, role }: { frameworkId: string; role: string }): Gang => {

@@ -32,7 +32,7 @@ const checkPositive: Check = (field, value) => {
   if (value === 0) throw invalid(field, value, 'it is 0', 'give a positive integer');
 };
 
-/** Any value: it is checked when it is read. */
+/** Checks only that a value is present. Its content is checked when it is restored. */
 const checkPresent: Check = (field, value) => {
   if (value === undefined) throw invalid(field, value, 'it is missing', 'take a new snapshot');
 };
@@ -55,7 +55,7 @@ const recordOf =
     for (const [key, entry] of Object.entries(value)) check(`${field}.${key}`, entry);
   };
 
-/** An object that has all of these fields. */
+/** Returns a check for an object that must have all of these fields. */
 const objectOf =
   (checks: Readonly<Record<string, Check>>): Check =>
   (field, value) =>
@@ -112,7 +112,7 @@ const checkIdentity = objectOf({
   servedUntilMs: orNull(checkMoment),
 });
 
-/** Requests are checked when they are restored. */
+/** Checks a request's counts and ticket. Its other fields are checked when it is restored. */
 const checkDemandState: Check = (field, value) => {
   checkFields(field, value, { count: checkPositive, wanted: checkCount, ticket: checkIdentity }, ['count', 'wanted']);
   const { count, wanted } = value as { count: number; wanted: number };
@@ -259,7 +259,7 @@ export function checkSnapshot(snapshot: AllocatorSnapshot): void {
   checkReferences(snapshot);
 }
 
-/** Agents are in order of addition. */
+/** Checks that the agents are listed in the order of their ordinals. */
 function checkOrdinals({ agents, clock }: AllocatorSnapshot): void {
   let last = 0;
   for (const { id, ordinal } of agents) {

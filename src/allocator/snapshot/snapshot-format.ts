@@ -54,13 +54,13 @@ export interface FrameworkSnapshot {
   id: string;
   active: boolean;
   roles: string[];
-  /** All roles in which it is a client: subscribed or holding. */
+  /** All roles in which the framework is a client, because it is subscribed to them or holds resources in them. */
   clients: string[];
   suppressed: string[];
   capabilities: string[];
   minimums: Record<string, Amounts[]>;
   constraints: Json;
-  /** What it waits for, by role. Absent if it states nothing, and in snapshots of earlier versions. */
+  /** The stated requests by role. Absent if the framework states no demand, and in snapshots of earlier versions. */
   demand?: Record<string, RequestSnapshot[]>;
   /** The roles in which it has declined an offer for its demand, and has got none since. */
   declined?: string[];
@@ -76,20 +76,20 @@ export interface FilterSnapshot {
   generation: number;
 }
 
-/** The window of a client that has revived offers. Those that grow come first, in the order in which they are due. */
+/** The window of a client that has revived offers. Windows with a timer are listed first, in order of deadline. */
 export interface WindowSnapshot {
   frameworkId: string;
   role: string;
   size: number;
   room: number;
-  /** Null: there was no run since. */
+  /** The timer at which the window grows, or null if there has been no run since it was opened. */
   growing: { deadlineMs: number; generation: number } | null;
 }
 
 export interface GangsSnapshot {
   restUntilMs: number;
   offered: number;
-  /** In the order in which they are considered. */
+  /** The waiting gangs, in the order in which runs consider them. */
   queue: { frameworkId: string; role: string; isDue: boolean; holdMs: number }[];
   /** The gang that holds pieces. */
   gathering: null | {
@@ -129,13 +129,13 @@ export interface ClaimSnapshot {
 }
 
 export interface PlanSnapshot {
-  /** In their order. These three fields are absent in snapshots of 0.1. */
+  /** The claims, in order. This field and the next two are absent in snapshots of 0.1. */
   claims?: ClaimSnapshot[];
   passedMs?: number | null;
   searchesLeft?: number;
   /** Absent if no framework has a queue. */
   queues?: QueueSnapshot[];
-  /** Of the agents with several models. */
+  /** The GPUs of the agents that have several GPU models. */
   gpus?: { agentId: string; gpus: readonly { model: string; isFree: boolean }[] }[];
   /** The ids of agents with these conditions; absent if there are none. */
   silent?: string[];
@@ -153,7 +153,7 @@ export interface PlanSnapshot {
   }[];
 }
 
-/** JSON values only. */
+/** The whole state of an allocator. It contains only JSON values. */
 export interface AllocatorSnapshot {
   format: typeof FORMAT;
   version: typeof VERSION;
@@ -164,7 +164,7 @@ export interface AllocatorSnapshot {
     run: number;
     runsMade: number;
     nextOrdinal: number;
-    /** Null: never. */
+    /** When the pause after a failover times out, or null if no such timer is set. */
     resumeAtMs: number | null;
     resumeGeneration: number;
   };

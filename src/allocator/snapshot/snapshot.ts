@@ -199,7 +199,10 @@ function checkFormat(snapshot: AllocatorSnapshot): void {
   });
 }
 
-/** The options for restoring a snapshot. One of 0.2 or earlier keeps its order of agents, unless they choose one. */
+/**
+ * Returns the options for restoring a snapshot. A snapshot of 0.2 or earlier keeps the hashed order of agents, unless
+ * the options set `maxHashedAgents`.
+ */
 export function optionsFor(snapshot: AllocatorSnapshot, options: AllocatorOptions): AllocatorOptions {
   checkOptions(options);
   checkFormat(snapshot);

@@ -1,6 +1,9 @@
 /** Copies of JSON values, so that a snapshot and an allocator have no object in common. */
 
-/** Unlike `structuredClone`, it also separates parts that occur twice, such as the attributes of a batch of agents. */
+/**
+ * Makes a deep copy. Unlike with `structuredClone`, an object that occurs twice, such as the attributes of a batch of
+ * agents, becomes two objects.
+ */
 export function unshared<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(unshared) as T;
