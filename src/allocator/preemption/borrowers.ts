@@ -20,7 +20,7 @@ export interface Rights {
 
 /** Whether preemption can help a claim. If not, the claim may wait for weeks, so it lends its resources as usual. */
 function gainsByPreemption(cache: SchedulerCache, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
-  const victims = parts.map(({ row }) => rights.endlessVictimsOn(row.agent.id));
+  const victims = parts.map(({ host }) => rights.endlessVictimsOn(host.agent.id));
   const isOpen = parts.map((part, at) => !isBlocked(cache, part, victims[at] ?? undefined));
   if (owner.shape.gangSize > 1 && isOpen.includes(false)) return false;
 
@@ -68,7 +68,7 @@ export function limitBorrowers(
         ? new Set(waiting.filter(isCovered).map(priorityClassOf))
         : 'any';
     if (isWider(borrowers, claim.borrowers)) {
-      for (const { row } of claim.parts) cache.opened.add(row);
+      for (const { host } of claim.parts) cache.opened.add(host);
       scheduler.isStale = true;
       triggerAll(state);
     }

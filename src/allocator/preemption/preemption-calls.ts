@@ -12,7 +12,7 @@ import { trackUsed } from '../offers/holdings.js';
 import type { Client, Offer, PlannedOffer, Used } from '../model.js';
 import { addEnd } from '../scheduler/cluster/ends.js';
 import { afterMaintenance } from '../scheduler/cluster/filters.js';
-import { plannedAmounts } from '../scheduler/cluster/pools.js';
+import { plannedAmounts } from '../scheduler/cluster/sections.js';
 import type { UserQueue } from '../scheduler/model.js';
 import { outranks } from '../scheduler/order.js';
 import { keptBy } from '../scheduler/pass/withheld.js';
@@ -211,8 +211,8 @@ export class PreemptionCalls {
           return null;
         if (declined.has(agent.index)) return null;
 
-        const row = state.scheduler.cache?.rowOf.get(agent.index);
-        if (taskClass && row && afterMaintenance(taskClass, row, state.clockMs) > state.clockMs) return null;
+        const host = state.scheduler.cache?.hostOf.get(agent.index);
+        if (taskClass && host && afterMaintenance(taskClass, host, state.clockMs) > state.clockMs) return null;
 
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
@@ -228,10 +228,10 @@ export class PreemptionCalls {
   /** Returns an agent's free resources, minus those kept for restarting services that the shortage does not outrank. */
   availableTo({ queue }: { readonly queue: Pick<UserQueue, 'client' | 'tier'> }, agentId: string): Resources {
     const { scheduler, agents } = this.state;
-    const row = scheduler.cache?.rowOf.get(agents.indexOf(agentId));
-    const places = row?.parts.filter(({ claim }) => claim.kind === 'place' && !outranks(queue, claim.owner)) ?? [];
+    const host = scheduler.cache?.hostOf.get(agents.indexOf(agentId));
+    const places = host?.parts.filter(({ claim }) => claim.kind === 'place' && !outranks(queue, claim.owner)) ?? [];
     const available = this.available(agentId);
-    return places.length === 0 ? available : available.minus(keptBy(scheduler.cache!, row!, places));
+    return places.length === 0 ? available : available.minus(keptBy(scheduler.cache!, host!, places));
   }
 
   /** Returns what the client would be offered after a preemption, without changing this allocator. */

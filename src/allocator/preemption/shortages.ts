@@ -1,6 +1,7 @@
 /**
- * Shortages: the work that does not fit after an allocation run. A shortage is all equal tasks of one user, however many
- * requests they are in. So an array and as many single jobs are the same shortage, which lasts while any of them waits.
+ * Shortages: the work that does not fit after an allocation run. A shortage is all equal tasks of one user, however
+ * many requests they are in. So an array and as many single jobs are the same shortage, which lasts while any of them
+ * waits.
  */
 import { cached } from '../../base/cached.js';
 import { groupBy } from '../../base/group-by.js';
@@ -195,15 +196,15 @@ export function tasksStartingBy(state: AllocatorState, { record }: Shortage, byM
   const search = {
     taskClass,
     nowMs,
-    rows: [],
+    hosts: [],
     count: Infinity,
     usesEstimates: false,
     isAllowed: any,
     isPreferred: any,
   };
   let tasks = 0;
-  for (const row of scheduler.cache!.rows) {
-    visitSlots(scheduler.cache!, search, row, byMs, (slot) => {
+  for (const host of scheduler.cache!.hosts) {
+    visitSlots(scheduler.cache!, search, host, byMs, (slot) => {
       if (slot.startMs > 0 && slot.startMs <= byMs) tasks += slot.tasks;
     });
   }

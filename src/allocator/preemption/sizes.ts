@@ -7,7 +7,7 @@ import { freeGpusOfModel, usesSomeGpus } from '../scheduler/cluster/gpus.js';
 import { needOn } from '../scheduler/cluster/needs.js';
 import { leavePorts } from '../scheduler/cluster/ports.js';
 import { startAmounts } from '../scheduler/cluster/quotas.js';
-import type { SchedulerCache, Row, Shape } from '../scheduler/model.js';
+import type { SchedulerCache, Host, Shape } from '../scheduler/model.js';
 import { isQueued } from '../scheduler/requests/records.js';
 import { shapeOf } from '../scheduler/requests/shapes.js';
 import { entryOf } from '../scheduler/views/view.js';
@@ -66,15 +66,15 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
   };
   if (shape === null) return { ...plain, gpusOn: () => null };
 
-  // An agent that has joined since the last pass has no row yet.
+  // An agent that has joined since the last pass is not in the scheduler's cache yet.
   const cache = state.scheduler.cache!;
-  const rowOf = (agentId: string): Row | undefined => cache.rowOf.get(state.agents.indexOf(agentId));
+  const hostOf = (agentId: string): Host | undefined => cache.hostOf.get(state.agents.indexOf(agentId));
   const { layout, gpuModel, amounts, least } = shape;
 
   const gpusOn: Sizes['gpusOn'] = (agentId) => {
-    const row = rowOf(agentId);
-    if (row === undefined || !usesSomeGpus(shape, row) || layout?.isWhole.includes(true) === true) return null;
-    return { model: gpuModel!, free: freeGpusOfModel(cache, shape, row) };
+    const host = hostOf(agentId);
+    if (host === undefined || !usesSomeGpus(shape, host) || layout?.isWhole.includes(true) === true) return null;
+    return { model: gpuModel!, free: freeGpusOfModel(cache, shape, host) };
   };
   if (layout === null) return { ...plain, gpusOn };
 
@@ -82,9 +82,9 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
     names: shape.kinds!.map((kind) => cache.names[kind]!),
     ports,
     needOn(agentId, tasks) {
-      const row = rowOf(agentId);
+      const host = hostOf(agentId);
       const needs = amounts.map((amount, at) => {
-        return row === undefined ? Math.max(least[at]!, tasks * amount) : needOn(cache, shape, row, at, tasks);
+        return host === undefined ? Math.max(least[at]!, tasks * amount) : needOn(cache, shape, host, at, tasks);
       });
       return named(cache, shape, needs);
     },

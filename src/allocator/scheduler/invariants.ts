@@ -30,7 +30,7 @@ export function checkSchedulerInvariants({ scheduler, agents }: AllocatorState):
 
   if (scheduler.cache === null) return;
   checkClasses(scheduler.cache);
-  checkRows(scheduler.cache);
+  checkHosts(scheduler.cache);
 }
 
 function checkClasses({ queues, classes, claims, entries }: SchedulerCache): void {
@@ -70,21 +70,21 @@ function checkClasses({ queues, classes, claims, entries }: SchedulerCache): voi
   }
 }
 
-function checkRows({ rows, rowOf, free, names, claims }: SchedulerCache): void {
+function checkHosts({ hosts, hostOf, free, names, claims }: SchedulerCache): void {
   check(
-    rows.length === rowOf.size && rows.every((row, at) => at === 0 || rows[at - 1]!.rank < row.rank),
-    'rows are not in order',
+    hosts.length === hostOf.size && hosts.every((host, at) => at === 0 || hosts[at - 1]!.rank < host.rank),
+    'hosts are not in order',
   );
 
   names.forEach((name, kind) => {
-    check(free[kind] === rows.reduce((sum, row) => sum + row.free[kind]!, 0), `the sum of free ${name} is wrong`);
+    check(free[kind] === hosts.reduce((sum, host) => sum + host.free[kind]!, 0), `the sum of free ${name} is wrong`);
   });
 
-  for (const row of rows) {
-    const starts = row.parts.filter(({ claim }) => claim.kind === 'start');
+  for (const host of hosts) {
+    const starts = host.parts.filter(({ claim }) => claim.kind === 'start');
     check(starts.length <= 1 && starts.every(({ claim }) => claims.has(claim)), 'an agent has a wrong claim');
 
-    const fits = row.free.every((amount, at) => row.parts.reduce((sum, { kept }) => sum + kept[at]!, 0) <= amount);
+    const fits = host.free.every((amount, at) => host.parts.reduce((sum, { kept }) => sum + kept[at]!, 0) <= amount);
     check(fits, 'claims keep more than is free');
   }
 }

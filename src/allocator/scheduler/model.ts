@@ -1,9 +1,9 @@
 /**
  * The data model of the scheduler. docs/internals/scheduler.md has an example; glossary.md defines the terms.
  *
- * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. An **agent row** (`Row`) is
- * the cached view of one agent. An agent's resources are split into **pools** by reservation. A **pool vector** holds
- * one amount for each pool and kind, at the index `pool * number of kinds + kind`.
+ * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. A **host** (`Host`) is the
+ * cached view of one agent. An agent's resources are split into **sections** by reservation. A **section vector** holds
+ * one amount for each section and kind, at the index `section * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
 import type { Size } from '../agents/families.js';
@@ -20,7 +20,7 @@ export const START_MARGIN_MS = 10_000;
 export const LONGEST_LOAN_MS = 3_600_000;
 
 /** Resources of an agent that become free at a known time. */
-export interface RowEnd {
+export interface HostEnd {
   readonly endMs: number;
   /** True if `endMs` is a guess, false if a time limit enforces it. */
   readonly isEstimate: boolean;
@@ -35,10 +35,10 @@ export interface Gpu {
   readonly isFree: boolean;
 }
 
-/** An agent row: the scheduler's cached view of one registered agent, like NodeInfo in kube-scheduler. */
-export interface Row {
+/** A host: the scheduler's cached view of one registered agent, like NodeInfo in kube-scheduler. */
+export interface Host {
   readonly agent: AgentRecord;
-  /** The agent's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
+  /** The agent's index in `SchedulerCache.hosts`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
   /** An index into `SchedulerCache.familyRatios`, or `LAST_FAMILY` (cluster/families.ts). */
   family: number;
@@ -57,8 +57,8 @@ export interface Row {
    * region is only for frameworks with the capability REGION_AWARE.
    */
   bars: number;
-  /** The names of the agent's resource pools (cluster/pools.ts). The unreserved pool comes first. */
-  pools: readonly string[];
+  /** The names of the agent's resource sections (cluster/sections.ts). The unreserved section comes first. */
+  sections: readonly string[];
   total: readonly number[];
   /** The resources that running services use on the agent, by kind. */
   services: readonly number[];
@@ -66,7 +66,7 @@ export interface Row {
   gpus: readonly Gpu[] | null;
   free: number[];
   /** When the resources in use become free, earliest first. */
-  ends: RowEnd[];
+  ends: HostEnd[];
   /** The resources in use on the agent that count against a quota, by kind. */
   uses: readonly { readonly quota: QuotaUse; readonly amounts: number[] }[];
   parts: ClaimPart[];
@@ -102,7 +102,7 @@ export interface Layout {
 
 /** A number of tasks assigned to one agent. */
 export interface Placement {
-  readonly row: Row;
+  readonly host: Host;
   readonly tasks: number;
 }
 
@@ -141,7 +141,7 @@ export interface Shape {
   readonly isProtected: boolean;
   /**
    * A bit mask (`AgentBar`) of the agent properties that the request's framework cannot work with, such as a remote
-   * region. The request cannot use an agent that has one of these bits in `Row.bars`.
+   * region. The request cannot use an agent that has one of these bits in `Host.bars`.
    */
   readonly lacks: number;
   /** The top-level role whose quota applies. */
@@ -183,10 +183,10 @@ export interface TaskClass extends Shape {
   /** Whether the next scan must try this class on all agents, rather than only on agents with newly freed resources. */
   needsFullSearch: boolean;
   /**
-   * The progress of the search for an agent in the current scan. `rows` lists the candidate agents found so far, `at`
+   * The progress of the search for an agent in the current scan. `hosts` lists the candidate agents found so far, `at`
    * is the index of the next agent to try, and `extend` appends another candidate if there is one.
    */
-  search: { readonly scan: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
+  search: { readonly scan: number; readonly hosts: readonly Host[]; at: number; extend(): boolean } | null;
 }
 
 /** The task classes of one user and tier that compete for the same agents. They have at most one claim at a time. */
@@ -283,7 +283,7 @@ export interface Claim {
 
 export interface ClaimPart extends Placement {
   readonly claim: Claim;
-  /** How much of the agent's free resources is set aside for this claim. Indexed like `Row.free`. */
+  /** How much of the agent's free resources is set aside for this claim. Indexed like `Host.free`. */
   kept: readonly number[];
 }
 
@@ -291,8 +291,8 @@ export interface ClaimPart extends Placement {
 export interface Estimate {
   readonly startMs: number;
   readonly tasks: number;
-  readonly rows: readonly Row[];
-  /** Whether other waiting requests are expected to start before this request, on the agents in `rows`. */
+  readonly hosts: readonly Host[];
+  /** Whether other waiting requests are expected to start before this request, on the agents in `hosts`. */
   readonly isAfterOthers: boolean;
 }
 
@@ -308,12 +308,12 @@ export interface SchedulerCache {
    * are not.
    */
   readonly isSpecial: readonly boolean[];
-  /** All agent rows, in the order in which agents are tried. */
-  rows: readonly Row[];
+  /** All hosts, in the order in which agents are tried. */
+  hosts: readonly Host[];
   /** The cached state of each agent. The key is the agent's index in the allocator. */
-  readonly rowOf: Map<number, Row>;
+  readonly hostOf: Map<number, Host>;
   /** The number of agents with reservations. */
-  reservedRows: number;
+  reservedHosts: number;
   /** The unreserved resources of the whole cluster, by kind. */
   readonly total: number[];
   readonly free: number[];
@@ -345,14 +345,14 @@ export interface SchedulerCache {
    * The agents on which resources have become free since the last scan. A request that did not fit in that scan is
    * retried only on these agents.
    */
-  opened: Set<Row>;
+  opened: Set<Host>;
   /** The agents whose free resources must be divided among their claims again. Empty after `updateCache`. */
-  readonly staleKept: Set<Row>;
+  readonly staleKept: Set<Host>;
   /**
    * The agents whose claimed amounts may have changed. The amounts withheld from offers must be recomputed for these
    * agents (pass/withheld.ts).
    */
-  readonly staleWithheld: Set<Row>;
+  readonly staleWithheld: Set<Host>;
   scan: number;
   /** The most recent start time estimates, keyed by the request's serial number (views/estimates.ts). */
   estimates: { readonly atMs: number; readonly scan: number; readonly starts: ReadonlyMap<number, Estimate> } | null;

@@ -16,7 +16,9 @@ export interface KnownEnd {
   readonly endMs: number;
   /** True if `endMs` is a guess, false if a time limit enforces it. */
   readonly isEstimate: boolean;
-  /** The amounts, by resource name and pool (unreserved, or reserved for a role). See `keyOf` in cluster/pools.ts. */
+  /**
+   * The amounts, by resource name and section (unreserved, or reserved for a role). See `keyOf` in cluster/sections.ts.
+   */
   amounts: Quantities;
 }
 

@@ -7,9 +7,9 @@ import { restoreClaims, saveClaims } from './claims/saved-claims.js';
 import { assignFamilies, updateUsesFamilies } from './cluster/families.js';
 import { capacityOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
-import { rankRows } from './cluster/ranks.js';
-import { addRow, readRow, removeRow } from './cluster/rows.js';
-import type { SchedulerCache, Row } from './model.js';
+import { rankHosts } from './cluster/ranks.js';
+import { addHost, readHost, removeHost } from './cluster/hosts.js';
+import type { SchedulerCache, Host } from './model.js';
 import { putEntry, removeEntry, reviewClass, statedRequests } from './requests/entries.js';
 import { keepsPlace, type QueuedRecord } from './requests/records.js';
 
@@ -38,7 +38,7 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
   } else if (scheduler.cache !== null) applyChanges(state, scheduler.cache, clients, records);
   else if (isWaiting) scheduler.cache = newCache(state);
 
-  for (const row of scheduler.cache?.staleKept ?? []) updateKept(scheduler.cache!, row);
+  for (const host of scheduler.cache?.staleKept ?? []) updateKept(scheduler.cache!, host);
   scheduler.cache?.staleKept.clear();
   if (scheduler.cache !== null) updateUsesFamilies(scheduler.cache);
 
@@ -101,9 +101,9 @@ function newCache(state: AllocatorState): SchedulerCache {
   const cache: SchedulerCache = {
     names,
     isSpecial: names.map((name) => !COMMON_RESOURCES.includes(name)),
-    rows: [],
-    rowOf: new Map(),
-    reservedRows: 0,
+    hosts: [],
+    hostOf: new Map(),
+    reservedHosts: 0,
     total: names.map(() => 0),
     free: names.map(() => 0),
     reservedTotal: names.map(() => 0),
@@ -128,10 +128,10 @@ function newCache(state: AllocatorState): SchedulerCache {
   };
 
   readQuotas(state, cache);
-  for (const agent of agents.values()) readRow(state, cache, addRow(cache, agent));
-  rankRows(cache);
+  for (const agent of agents.values()) readHost(state, cache, addHost(cache, agent));
+  rankHosts(cache);
   assignFamilies(cache);
-  for (const index of scheduler.withheld.keys()) cache.staleWithheld.add(cache.rowOf.get(index)!);
+  for (const index of scheduler.withheld.keys()) cache.staleWithheld.add(cache.hostOf.get(index)!);
 
   for (const client of scheduler.clients) updateStated(state, cache, client);
   for (const record of scheduler.queues.waiting) putEntry(state, cache, record.client, record);
@@ -142,11 +142,11 @@ function newCache(state: AllocatorState): SchedulerCache {
 function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Client[], records: QueuedRecord[]): void {
   const { scheduler } = state;
   if (scheduler.isOutdated && readQuotas(state, cache))
-    for (const index of cache.rowOf.keys()) scheduler.changedAgents.add(index);
+    for (const index of cache.hostOf.keys()) scheduler.changedAgents.add(index);
 
-  const { reshaped, changedIds } = updateRows(state, cache);
+  const { reshaped, changedIds } = updateHosts(state, cache);
   if (changedIds.size > 0) {
-    rankRows(cache);
+    rankHosts(cache);
     assignFamilies(cache);
   }
   for (const client of clients) updateStated(state, cache, client);
@@ -170,32 +170,32 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 
 /**
  * Reads the changed agents into the cache. In the result, `changedIds` has the ids of the agents that were added,
- * removed or reconfigured. `reshaped` has the rows of the same agents, plus those where a service has started or ended.
- * A service holds its resources indefinitely, so it too changes what could ever fit on its agent.
+ * removed or reconfigured. `reshaped` has the hosts of the same agents, plus those where a service has started or
+ * ended. A service holds its resources indefinitely, so it too changes what could ever fit on its agent.
  */
-function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
+function updateHosts(state: AllocatorState, cache: SchedulerCache): { reshaped: Host[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;
-  const reshaped: Row[] = [];
+  const reshaped: Host[] = [];
   const changedIds = new Set<string>();
 
   for (const index of scheduler.changedAgents) {
     const agent = agents.get(agents.ids[index]!);
-    const known = cache.rowOf.get(index);
+    const known = cache.hostOf.get(index);
     if (known !== undefined && known.agent !== agent) {
-      removeRow(cache, known);
+      removeHost(cache, known);
       reshaped.push(known);
       changedIds.add(known.agent.id);
     }
     if (agent === undefined) continue;
 
-    const row = cache.rowOf.get(index) ?? addRow(cache, agent);
-    const change = readRow(state, cache, row);
-    if (change !== 'amounts') reshaped.push(row);
+    const host = cache.hostOf.get(index) ?? addHost(cache, agent);
+    const change = readHost(state, cache, host);
+    if (change !== 'amounts') reshaped.push(host);
     if (change === 'agent') changedIds.add(agent.id);
-    if (row.parts.length === 0) continue;
+    if (host.parts.length === 0) continue;
 
-    cache.opened.add(row);
-    cache.staleKept.add(row);
+    cache.opened.add(host);
+    cache.staleKept.add(host);
   }
   return { reshaped, changedIds };
 }
@@ -210,10 +210,10 @@ function updateStated(state: AllocatorState, cache: SchedulerCache, client: Clie
   else cache.stated.delete(client);
 }
 
-function reviewClasses(state: AllocatorState, cache: SchedulerCache, reshaped: readonly Row[]): void {
+function reviewClasses(state: AllocatorState, cache: SchedulerCache, reshaped: readonly Host[]): void {
   for (const taskClass of cache.classes.values()) {
     if (state.scheduler.isOutdated || taskClass.mayAvoid) reviewClass(state, cache, taskClass);
-    else if (taskClass.hasCapacity !== false || reshaped.some((row) => capacityOn(cache, taskClass, row) > 0))
+    else if (taskClass.hasCapacity !== false || reshaped.some((host) => capacityOn(cache, taskClass, host) > 0))
       taskClass.hasCapacity = null;
   }
 }
@@ -222,6 +222,6 @@ function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorSt
   for (const { index, maintenance } of inMaintenance) {
     const { startMs, durationMs = Infinity } = maintenance!.unavailability;
     const endMs = startMs + durationMs;
-    if (endMs <= clockMs && endMs > (scheduler.passedMs ?? 0)) cache.opened.add(cache.rowOf.get(index)!);
+    if (endMs <= clockMs && endMs > (scheduler.passedMs ?? 0)) cache.opened.add(cache.hostOf.get(index)!);
   }
 }

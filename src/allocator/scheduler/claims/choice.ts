@@ -5,9 +5,9 @@
  */
 import type { AllocatorState } from '../../state.js';
 import { awaitsPing, groupOf, hasCapacity, capacityOn } from '../cluster/filters.js';
-import { poolsFor, sumOf } from '../cluster/pools.js';
+import { sectionsFor, sumOf } from '../cluster/sections.js';
 import { amountsOn, claimsOnQuota, exceedsLimit, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
-import type { SchedulerCache, Claim, TaskClass, Placement, Row, Shape } from '../model.js';
+import type { SchedulerCache, Claim, TaskClass, Placement, Host, Shape } from '../model.js';
 import { outranks } from '../order.js';
 import { addClaim, endClaim, hasParts, newClaim, takeAgents } from './claims.js';
 import { updateLending } from './lending.js';
@@ -25,16 +25,16 @@ const SECOND_AGENT_MS = 15_000;
  * - Searches for better agents for existing claims may examine this many in each pass.
  * - Searches for the start times of new claims may examine this many in each allocation interval.
  */
-const ROWS_PER_PASS = 50_000;
+const HOSTS_PER_PASS = 50_000;
 
 /** A search counts as examining at least this many agents, to cover its fixed cost. */
-const ROWS_PER_SEARCH = 50;
+const HOSTS_PER_SEARCH = 50;
 
 type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };
 
-/** How many times all agents can be searched without exceeding the work limit `ROWS_PER_PASS`. */
-export function spareSearches({ rows }: SchedulerCache): number {
-  return Math.ceil(ROWS_PER_PASS / Math.max(ROWS_PER_SEARCH, rows.length));
+/** How many times all agents can be searched without exceeding the work limit `HOSTS_PER_PASS`. */
+export function spareSearches({ hosts }: SchedulerCache): number {
+  return Math.ceil(HOSTS_PER_PASS / Math.max(HOSTS_PER_SEARCH, hosts.length));
 }
 
 /**
@@ -50,10 +50,10 @@ export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass
  * because a reservation already counts against the quota limit while it is idle.
  */
 export function hasReservations(cache: SchedulerCache, taskClass: TaskClass): boolean {
-  return cache.reservedRows > 0 && cache.rows.some((row) => poolsFor(cache, taskClass, row).length > 1);
+  return cache.reservedHosts > 0 && cache.hosts.some((host) => sectionsFor(cache, taskClass, host).length > 1);
 }
 
-function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Claim, rows: readonly Row[]): Search {
+function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Claim, hosts: readonly Host[]): Search {
   const { owner } = claim;
   const taskClass = owner.taskClass!;
 
@@ -66,23 +66,23 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
       waiting.push(other.owner.taskClass!);
   }
 
-  const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
-  const isAllowed = (row: Row): boolean => {
-    const holder = holderOf(row);
+  const holderOf = (host: Host): Claim | undefined => host.parts.find((part) => part.claim.kind === 'start')?.claim;
+  const isAllowed = (host: Host): boolean => {
+    const holder = holderOf(host);
 
     // A silent agent may answer again in time, so a promised start stays there until the agent is unreachable.
     if (holder === claim && claim.isPromised) return true;
-    if (awaitsPing(taskClass, row)) return false;
+    if (awaitsPing(taskClass, host)) return false;
     if (holder === claim) return true;
     if (holder !== undefined && (holder.awaitsAgents || !outranks(owner, holder.owner))) return false;
 
-    return !waiting.some((other) => capacityOn(cache, other, row) > 0);
+    return !waiting.some((other) => capacityOn(cache, other, host) > 0);
   };
-  const isPreferred = (row: Row): boolean => row.parts.length > 0 && holderOf(row) === claim;
+  const isPreferred = (host: Host): boolean => host.parts.length > 0 && holderOf(host) === claim;
   return {
     taskClass,
     nowMs: clockMs,
-    rows,
+    hosts,
     count: taskClass.gangSize,
     usesEstimates: !claim.isPromised,
     isAllowed,
@@ -96,12 +96,12 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
  * 11:55 is a better choice than an agent that becomes free at 10:00.
  */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
-  const group = groupOf(search.taskClass, last.row);
+  const group = groupOf(search.taskClass, last.host);
   const slots: TimeSlot[] = [];
-  for (const row of search.rows) {
-    if (groupOf(search.taskClass, row) !== group) continue;
+  for (const host of search.hosts) {
+    if (groupOf(search.taskClass, host) !== group) continue;
 
-    visitSlots(cache, search, row, fromMs, (slot) => {
+    visitSlots(cache, search, host, fromMs, (slot) => {
       if (slot.startMs <= fromMs) slots.push(slot);
     });
   }
@@ -109,14 +109,14 @@ function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, from
 }
 
 /** Picks a second agent for a long-waiting claim, since the tasks on the first agent may never end. */
-function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, first: Row): Placement[] {
+function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, first: Host): Placement[] {
   const doublings = Math.floor(Math.log2((search.nowMs - sinceMs) / SECOND_AGENT_MS));
   if (!(doublings >= 0) || search.count > 1) return [];
 
-  const others = cache.rows.filter(
-    (row) => row !== first && capacityOn(cache, search.taskClass, row) > 0 && search.isAllowed(row),
+  const others = cache.hosts.filter(
+    (host) => host !== first && capacityOn(cache, search.taskClass, host) > 0 && search.isAllowed(host),
   );
-  return others.length === 0 ? [] : [{ row: others[doublings % others.length]!, tasks: 1 }];
+  return others.length === 0 ? [] : [{ host: others[doublings % others.length]!, tasks: 1 }];
 }
 
 /**
@@ -140,8 +140,8 @@ function shapeOn(cache: SchedulerCache, taskClass: TaskClass, placements: readon
   return { ...taskClass, amounts, least: amounts, layout: null, gangSize: 1 };
 }
 
-function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows: readonly Row[]): Choice {
-  const search = searchFor(state, cache, claim, rows);
+function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, hosts: readonly Host[]): Choice {
+  const search = searchFor(state, cache, claim, hosts);
   const { taskClass, nowMs, count } = search;
   const leastMs = quotaStartOf(cache, claim, taskClass, nowMs);
 
@@ -167,7 +167,7 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   // pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
-    const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
+    const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.host)];
     return { placements, fromMs: Infinity, isPromised: false, lacksQuota };
   }
 
@@ -186,7 +186,7 @@ function apply(
   cache: SchedulerCache,
   claim: Claim,
   { placements, ...facts }: Choice,
-): readonly Row[] {
+): readonly Host[] {
   const isSame = facts.fromMs === claim.fromMs && facts.isPromised === claim.isPromised && hasParts(claim, placements);
   Object.assign(claim, facts);
   claim.revisedMs = clockMs;
@@ -195,9 +195,11 @@ function apply(
 }
 
 /** The agents on which every resource that the task class needs is at least partly free. */
-function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: readonly Row[]): Row[] {
+function hostsWithSomething(cache: SchedulerCache, taskClass: TaskClass, hosts: readonly Host[]): Host[] {
   const needed = taskClass.kinds!.filter((_, at) => taskClass.least[at]! > 0);
-  return rows.filter((row) => needed.every((kind) => sumOf(row.free, poolsFor(cache, taskClass, row), kind) > 0));
+  return hosts.filter((host) =>
+    needed.every((kind) => sumOf(host.free, sectionsFor(cache, taskClass, host), kind) > 0),
+  );
 }
 
 /**
@@ -211,14 +213,14 @@ export function beginClaim(
   state: AllocatorState,
   cache: SchedulerCache,
   taskClass: TaskClass,
-  likely: readonly Row[],
-): readonly Row[] {
+  likely: readonly Host[],
+): readonly Host[] {
   const claim = newClaim('start', taskClass.entries[0]!, state.clockMs);
   addClaim(cache, claim);
 
-  const isLarge = cache.rows.length * cache.claims.size > ROWS_PER_PASS;
-  const quick = isLarge ? choose(state, cache, claim, rowsWithSomething(cache, taskClass, likely)) : null;
-  const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, cache, claim, cache.rows);
+  const isLarge = cache.hosts.length * cache.claims.size > HOSTS_PER_PASS;
+  const quick = isLarge ? choose(state, cache, claim, hostsWithSomething(cache, taskClass, likely)) : null;
+  const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, cache, claim, cache.hosts);
   const lost = apply(state, cache, claim, choice);
   updateLending(state, cache, [claim]);
   return lost;
@@ -229,7 +231,7 @@ export function beginClaim(
  * This is a dry run: it claims nothing. Returns null if the start time cannot be predicted.
  */
 export function findPromise(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): Choice | null {
-  const choice = choose(state, cache, newClaim('start', taskClass.entries[0]!, state.clockMs), cache.rows);
+  const choice = choose(state, cache, newClaim('start', taskClass.entries[0]!, state.clockMs), cache.hosts);
   return choice.fromMs === Infinity ? null : choice;
 }
 
@@ -242,7 +244,7 @@ export function beginPromise(
   cache: SchedulerCache,
   taskClass: TaskClass,
   promise: Choice,
-): readonly Row[] {
+): readonly Host[] {
   const claim = newClaim('start', taskClass.entries[0]!, state.clockMs);
   addClaim(cache, claim);
   return apply(state, cache, claim, promise);
@@ -263,19 +265,19 @@ function fitsBy(
   const search = {
     taskClass,
     nowMs: state.clockMs,
-    rows: [],
+    hosts: [],
     count: 0,
     usesEstimates: !isPromised,
     isAllowed: any,
     isPreferred: any,
   };
 
-  return parts.every(({ row, tasks }) => {
-    if (byMs === Infinity) return capacityOn(cache, taskClass, row) >= tasks;
+  return parts.every(({ host, tasks }) => {
+    if (byMs === Infinity) return capacityOn(cache, taskClass, host) >= tasks;
 
     let inTime = 0;
     search.count = tasks;
-    visitSlots(cache, search, row, byMs, (slot) => {
+    visitSlots(cache, search, host, byMs, (slot) => {
       if (slot.startMs <= byMs) inTime += slot.tasks;
     });
     return inTime >= tasks;
@@ -291,8 +293,8 @@ function moveUp(state: AllocatorState, cache: SchedulerCache, claim: Claim): voi
   const hasGap = fromMs > state.clockMs && fromMs < Infinity;
   if (!hasGap || revisedMs === state.clockMs || !fitsBy(state, cache, claim, fromMs - 1)) return;
 
-  const rows = parts.map(({ row }) => row);
-  const choice = choose(state, cache, claim, rows);
+  const hosts = parts.map(({ host }) => host);
+  const choice = choose(state, cache, claim, hosts);
   if (choice.fromMs < fromMs) apply(state, cache, claim, choice);
   claim.revisedMs = revisedMs;
 }
@@ -318,7 +320,7 @@ export function reviseClaims(state: AllocatorState, cache: SchedulerCache): void
     const keepsAgents = !cache.unassigned.has(claim) && !chosen.has(claim) && fitsBy(state, cache, claim, claim.fromMs);
     if (keepsAgents) moveUp(state, cache, claim);
     else if (mayClaim(state, cache, claim.owner.taskClass!))
-      apply(state, cache, claim, choose(state, cache, claim, cache.rows));
+      apply(state, cache, claim, choose(state, cache, claim, cache.hosts));
     else endClaim(cache, claim);
   }
 

@@ -4,9 +4,9 @@ import type { AllocatorState } from '../../state.js';
 import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
 import { freeGpusOfModel, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
-import { poolsFor } from '../cluster/pools.js';
-import { freeAfterLimits } from '../cluster/rows.js';
-import type { SchedulerCache, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
+import { sectionsFor } from '../cluster/sections.js';
+import { freeAfterLimits } from '../cluster/hosts.js';
+import type { SchedulerCache, Claim, ClaimPart, Entry, Placement, Host } from '../model.js';
 import { outranks } from '../order.js';
 import { reorder } from '../requests/task-classes.js';
 import { openPlaces } from '../requests/places.js';
@@ -71,23 +71,23 @@ export function endClaim(cache: SchedulerCache, claim: Claim): void {
 export function hasParts({ parts }: Claim, placements: readonly Placement[]): boolean {
   return (
     parts.length === placements.length &&
-    parts.every(({ row, tasks }, at) => row === placements[at]!.row && tasks === placements[at]!.tasks)
+    parts.every(({ host, tasks }, at) => host === placements[at]!.host && tasks === placements[at]!.tasks)
   );
 }
 
 /** Sets the agents on which the claim keeps resources free. REQUIRES: the claim's start time (`fromMs`) is set. */
 export function setParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): void {
-  for (const row of replaceParts(cache, claim, placements)) updateKept(cache, row);
+  for (const host of replaceParts(cache, claim, placements)) updateKept(cache, host);
 }
 
 /**
  * Gives a `start` claim these agents. Any other `start` claim that holds one of them is displaced, and loses all its
  * agents. Returns the agents of the displaced claims.
  */
-export function takeAgents(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
-  const there = new Set(placements.flatMap(({ row }) => row.parts.map((part) => part.claim)));
+export function takeAgents(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Host[] {
+  const there = new Set(placements.flatMap(({ host }) => host.parts.map((part) => part.claim)));
   const others = [...there].filter((other) => other.kind === 'start' && other !== claim);
-  const lost = others.flatMap(({ parts }) => parts.map(({ row }) => row));
+  const lost = others.flatMap(({ parts }) => parts.map(({ host }) => host));
 
   for (const other of others) {
     other.fromMs = Infinity;
@@ -104,28 +104,28 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
  * Replaces the agents of a claim, and returns the affected agents. The caller must then call `updateKept` for each
  * returned agent, to recompute the claimed amounts.
  */
-function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
+function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Host[] {
   // A part is the claim's record for one agent. Reuse each part whose number of tasks is unchanged, because a new part
   // forces `updateKept`, which is costly on an agent with many services. Never reuse the parts of a `start` claim: the
   // amounts that they keep free also depend on the claim's start time, which may have changed.
   const before = claim.parts;
-  const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
-  const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
-    const part = byRow.get(row);
+  const byHost = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.host, part]));
+  const staying = ({ host, tasks }: Placement): ClaimPart | undefined => {
+    const part = byHost.get(host);
     return part?.tasks === tasks ? part : undefined;
   };
-  claim.parts = placements.map((one) => staying(one) ?? { claim, row: one.row, tasks: one.tasks, kept: [] });
+  claim.parts = placements.map((one) => staying(one) ?? { claim, host: one.host, tasks: one.tasks, kept: [] });
 
   const [old, present] = [new Set(before), new Set(claim.parts)];
   const removed = before.filter((part) => !present.has(part));
   const added = claim.parts.filter((part) => !old.has(part));
-  for (const part of removed) part.row.parts = part.row.parts.filter((other) => other !== part);
-  for (const part of added) part.row.parts.push(part);
+  for (const part of removed) part.host.parts = part.host.parts.filter((other) => other !== part);
+  for (const part of added) part.host.parts.push(part);
 
-  const changed = new Set([...removed, ...added].map((part) => part.row));
-  const rows = [...changed].filter((row) => cache.rowOf.get(row.agent.index) === row);
-  for (const row of rows) cache.opened.add(row);
-  return rows;
+  const changed = new Set([...removed, ...added].map((part) => part.host));
+  const hosts = [...changed].filter((host) => cache.hostOf.get(host.agent.index) === host);
+  for (const host of hosts) cache.opened.add(host);
+  return hosts;
 }
 
 /**
@@ -141,13 +141,15 @@ export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: E
   if (entry.places.length + keptOn.length + endedOn.length === 0) return;
 
   const claimOn = (kind: Claim['kind'], ids: readonly string[]): Claim => {
-    const rows = ids.flatMap((id) => cache.rowOf.get(state.agents.indexOf(id)) ?? []);
-    const usable = rows.filter((row) => tasksOnEmpty(cache, entry.shape, row, false) > 0 && suits(entry.shape, row));
-    const placements = [...groupBy(usable, (row) => row)].map(([row, { length }]) => ({ row, tasks: length }));
+    const hosts = ids.flatMap((id) => cache.hostOf.get(state.agents.indexOf(id)) ?? []);
+    const usable = hosts.filter(
+      (host) => tasksOnEmpty(cache, entry.shape, host, false) > 0 && suits(entry.shape, host),
+    );
+    const placements = [...groupBy(usable, (host) => host)].map(([host, { length }]) => ({ host, tasks: length }));
 
     const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
-    for (const row of hasParts(claim, placements) ? [] : replaceParts(cache, claim, placements))
-      cache.staleKept.add(row);
+    for (const host of hasParts(claim, placements) ? [] : replaceParts(cache, claim, placements))
+      cache.staleKept.add(host);
     return claim;
   };
   const places = [claimOn('place', openPlaces(record)), claimOn('successor', endedOn)];
@@ -167,15 +169,15 @@ function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
 }
 
 /** Divides the free resources of an agent among its claims. Call it whenever the resources or the claims change. */
-export function updateKept(cache: SchedulerCache, row: Row): void {
-  cache.staleWithheld.add(row);
-  if (row.parts.length === 0) return;
+export function updateKept(cache: SchedulerCache, host: Host): void {
+  cache.staleWithheld.add(host);
+  if (host.parts.length === 0) return;
 
-  const start = row.parts.find(({ claim }) => claim.kind === 'start')?.claim;
-  row.parts.sort((a, b) => precedence(a, start) - precedence(b, start) || a.claim.owner.serial - b.claim.owner.serial);
+  const start = host.parts.find(({ claim }) => claim.kind === 'start')?.claim;
+  host.parts.sort((a, b) => precedence(a, start) - precedence(b, start) || a.claim.owner.serial - b.claim.owner.serial);
 
-  const left = [...row.free];
-  for (const part of row.parts) {
+  const left = [...host.free];
+  for (const part of host.parts) {
     part.kept = keptBy(cache, part, left);
     part.kept.forEach((amount, at) => (left[at]! -= amount));
   }
@@ -185,10 +187,10 @@ export function updateKept(cache: SchedulerCache, row: Row): void {
  * Computes how much of an agent's remaining free resources (`left`) to set aside for a claim. Running tasks may release
  * some resources before the claim's start time, so only the shortfall is set aside.
  */
-function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
+function keptBy(cache: SchedulerCache, { claim, host, tasks }: ClaimPart, left: readonly number[]): number[] {
   const { shape } = claim.owner;
   const { fromMs, isPromised } = claim;
-  const pools = poolsFor(cache, shape, row);
+  const sections = sectionsFor(cache, shape, host);
   const kept = left.map(() => 0);
 
   // The request may be waiting for a special resource, such as a GPU. If the task using that resource has no time
@@ -197,21 +199,21 @@ function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: r
   const isOnlySpecial =
     claim.kind === 'start' &&
     fromMs === Infinity &&
-    lacksSpecial(cache, shape, { ...row, free: freeAfterLimits(row) }, tasks);
+    lacksSpecial(cache, shape, { ...host, free: freeAfterLimits(host) }, tasks);
   const ends =
-    fromMs === Infinity ? [] : row.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
+    fromMs === Infinity ? [] : host.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
 
   shape.kinds!.forEach((kind, i) => {
     if (isOnlySpecial && !cache.isSpecial[kind]!) return;
 
-    let missing = needOn(cache, shape, row, i, tasks);
-    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row) && shape.layout?.isWhole[i] !== true;
-    if (isOfModel) missing = Math.min(missing, freeGpusOfModel(cache, shape, row));
-    else for (const { amounts } of ends) for (const pool of pools) missing -= amounts[pool + kind]!;
+    let missing = needOn(cache, shape, host, i, tasks);
+    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, host) && shape.layout?.isWhole[i] !== true;
+    if (isOfModel) missing = Math.min(missing, freeGpusOfModel(cache, shape, host));
+    else for (const { amounts } of ends) for (const section of sections) missing -= amounts[section + kind]!;
 
-    for (const pool of pools) {
-      kept[pool + kind] = Math.max(0, Math.min(missing, left[pool + kind]!));
-      missing -= kept[pool + kind]!;
+    for (const section of sections) {
+      kept[section + kind] = Math.max(0, Math.min(missing, left[section + kind]!));
+      missing -= kept[section + kind]!;
     }
   });
   return kept;

@@ -10,9 +10,9 @@
 import type { Quantities } from '../../../resources/quantities.js';
 import type { AllocatorState } from '../../state.js';
 import { tasksWith } from '../cluster/needs.js';
-import { poolsFor, sumOf } from '../cluster/pools.js';
+import { sectionsFor, sumOf } from '../cluster/sections.js';
 import { isShortOf, quotaLeftOf } from '../cluster/quotas.js';
-import { freeAfterLimits } from '../cluster/rows.js';
+import { freeAfterLimits } from '../cluster/hosts.js';
 import type { SchedulerCache, Claim, ClaimPart } from '../model.js';
 
 const NO_BORROWERS: ReadonlySet<string> = new Set();
@@ -21,12 +21,12 @@ const NO_BORROWERS: ReadonlySet<string> = new Set();
  * Whether a task without a time limit blocks the claim on this agent: the claim's tasks would not fit even after all
  * tasks with a limit have ended. The optional resources `more` are counted as free.
  */
-export function isBlocked(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
+export function isBlocked(cache: SchedulerCache, { claim, host, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;
-  const pools = poolsFor(cache, shape, row);
-  const free = freeAfterLimits(row);
-  const amountOf = (kind: number): number => sumOf(free, pools, kind) + (more?.get(cache.names[kind]!) ?? 0);
-  return shape.kinds!.some((kind, at) => tasksWith(cache, shape, row, at, amountOf(kind)) < tasks);
+  const sections = sectionsFor(cache, shape, host);
+  const free = freeAfterLimits(host);
+  const amountOf = (kind: number): number => sumOf(free, sections, kind) + (more?.get(cache.names[kind]!) ?? 0);
+  return shape.kinds!.some((kind, at) => tasksWith(cache, shape, host, at, amountOf(kind)) < tasks);
 }
 
 /**
@@ -37,7 +37,7 @@ function afterLimits(cache: SchedulerCache): SchedulerCache {
   const free = [...cache.free];
   const later = new Map([...cache.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));
 
-  for (const { ends } of cache.rows) {
+  for (const { ends } of cache.hosts) {
     for (const { amounts, quota, isEstimate } of ends) {
       const used = quota === null ? undefined : later.get(quota)?.used;
       for (let kind = 0; kind < free.length && !isEstimate; kind++) {
@@ -72,7 +72,7 @@ export function updateLending({ scheduler }: AllocatorState, cache: SchedulerCac
     claim.borrowers ??= scheduler.mayPreempt?.(shape) === true ? NO_BORROWERS : 'any';
 
     const isLending = !shape.isService && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
-    if (isLending && !claim.isLending) for (const { row } of claim.parts) cache.opened.add(row);
+    if (isLending && !claim.isLending) for (const { host } of claim.parts) cache.opened.add(host);
     claim.isLending = isLending;
   }
 }

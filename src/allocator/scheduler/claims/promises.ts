@@ -4,7 +4,7 @@
  * time does not change.
  */
 import type { AllocatorState } from '../../state.js';
-import type { SchedulerCache, Claim, Entry, Placement, Row } from '../model.js';
+import type { SchedulerCache, Claim, Entry, Placement, Host } from '../model.js';
 import { reorder } from '../requests/task-classes.js';
 import { isQueued, type QueuedRecord } from '../requests/records.js';
 import type { PromisedStart } from '../table.js';
@@ -39,7 +39,7 @@ export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStar
       request: record.id,
       sinceMs,
       fromMs,
-      parts: parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
+      parts: parts.map(({ host, tasks }) => ({ agentId: host.agent.id, tasks })),
     });
   }
   return promises;
@@ -70,15 +70,15 @@ export function recoverPromises(
  * Returns the agents on which this pass must start nothing. They were promised to a job that has not resubmitted its
  * request yet, so the scheduler does not know how much to keep free there.
  */
-export function keepRecoveredPromises(state: AllocatorState, cache: SchedulerCache): Row[] {
+export function keepRecoveredPromises(state: AllocatorState, cache: SchedulerCache): Host[] {
   const { scheduler, clockMs } = state;
-  const undecided: Row[] = [];
+  const undecided: Host[] = [];
 
   for (const recovered of scheduler.recovered) {
     const { promise, requestByMs, agentsByMs } = recovered;
     const back = placementsOf(state, cache, promise);
     const record = recordOf(state, promise);
-    if (record === undefined && clockMs < requestByMs) for (const { row } of back) undecided.push(row);
+    if (record === undefined && clockMs < requestByMs) for (const { host } of back) undecided.push(host);
 
     const owner = record?.identity.sinceMs === promise.sinceMs ? cache.entries.get(record.identity.serial) : undefined;
     const claim =
@@ -104,10 +104,10 @@ function recordOf({ frameworks, scheduler }: AllocatorState, promise: PromisedSt
   return client && scheduler.queues.byClient.get(client)?.byId.get(promise.request);
 }
 
-function placementsOf({ agents }: AllocatorState, { rowOf }: SchedulerCache, { parts }: PromisedStart): Placement[] {
+function placementsOf({ agents }: AllocatorState, { hostOf }: SchedulerCache, { parts }: PromisedStart): Placement[] {
   return parts.flatMap(({ agentId, tasks }) => {
-    const row = rowOf.get(agents.indexOf(agentId));
-    return row?.isOfferable === true ? [{ row, tasks }] : [];
+    const host = hostOf.get(agents.indexOf(agentId));
+    return host?.isOfferable === true ? [{ host, tasks }] : [];
   });
 }
 
@@ -130,7 +130,7 @@ function keepOn(cache: SchedulerCache, claim: Claim, placements: readonly Placem
   // The promised start may rely on running tasks reaching their time limits. The old leader counted each limit from the
   // task's launch, but the new leader counts from the slightly later start that the agent reports. So a task may now
   // end just after the promised start. If so, move the claim's start to that task's end.
-  const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
+  const ends = placements.flatMap(({ host }) => host.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
   if (fromMs === claim.fromMs && hasParts(claim, placements)) return;
 

@@ -13,7 +13,7 @@ export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapsho
   return [...cache.claims].map((claim) => ({
     serial: claim.owner.serial,
     sinceMs: claim.sinceMs,
-    parts: claim.parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
+    parts: claim.parts.map(({ host, tasks }) => ({ agentId: host.agent.id, tasks })),
     fromMs: claim.fromMs === Infinity ? null : claim.fromMs,
     isPromised: claim.isPromised,
     lacksQuota: claim.lacksQuota,
@@ -48,8 +48,8 @@ export function restoreClaims(
     reorder(owner);
 
     const placements = parts.flatMap(({ agentId, tasks }) => {
-      const row = cache.rowOf.get(agents.indexOf(agentId));
-      return row === undefined || row.parts.some((part) => part.claim.kind === 'start') ? [] : [{ row, tasks }];
+      const host = cache.hostOf.get(agents.indexOf(agentId));
+      return host === undefined || host.parts.some((part) => part.claim.kind === 'start') ? [] : [{ host, tasks }];
     });
     if (placements.length === parts.length && revisedMs !== null) claim.revisedMs = revisedMs;
     else cache.unassigned.add(claim);

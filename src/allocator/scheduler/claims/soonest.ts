@@ -6,8 +6,8 @@ import { afterMaintenance, groupOf, capacityOn } from '../cluster/filters.js';
 import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { tasksWith } from '../cluster/needs.js';
 import { countsAgents, pack } from '../cluster/packing.js';
-import { poolsFor, sumOf } from '../cluster/pools.js';
-import type { SchedulerCache, TaskClass, Placement, Row } from '../model.js';
+import { sectionsFor, sumOf } from '../cluster/sections.js';
+import type { SchedulerCache, TaskClass, Placement, Host } from '../model.js';
 import { outranks } from '../order.js';
 
 /** If a task runs this long past its expected end, that end counts as unknown. */
@@ -18,7 +18,7 @@ export const LATE_MS = 60_000;
  * total at 12:00 has two slots: 1 task now, and 2 tasks at 12:00.
  */
 export interface TimeSlot {
-  readonly row: Row;
+  readonly host: Host;
   readonly tasks: number;
   /** When the tasks fit: 0 if they fit now, and Infinity if they must wait for tasks without a known end time. */
   readonly startMs: number;
@@ -35,13 +35,13 @@ export interface TimeSlot {
 export interface Search {
   readonly taskClass: TaskClass;
   readonly nowMs: number;
-  readonly rows: readonly Row[];
+  readonly hosts: readonly Host[];
   /** The number of tasks to place. */
   readonly count: number;
   readonly usesEstimates: boolean;
-  readonly isAllowed: (row: Row) => boolean;
+  readonly isAllowed: (host: Host) => boolean;
   /** Breaks ties between agents with equal start times. */
-  readonly isPreferred: (row: Row) => boolean;
+  readonly isPreferred: (host: Host) => boolean;
 }
 
 type IsSooner = (a: TimeSlot, b: TimeSlot) => boolean;
@@ -51,7 +51,9 @@ function slotOrder(cache: SchedulerCache, taskClass: TaskClass): IsSooner {
   const compareAgents = agentOrder(cache, taskClass);
   return (a, b) => {
     if (a.startMs !== b.startMs) return a.startMs < b.startMs;
-    return (a.missing - b.missing || Number(b.isPreferred) - Number(a.isPreferred) || compareAgents(a.row, b.row)) < 0;
+    return (
+      (a.missing - b.missing || Number(b.isPreferred) - Number(a.isPreferred) || compareAgents(a.host, b.host)) < 0
+    );
   };
 }
 
@@ -82,13 +84,13 @@ class Selection {
 }
 
 /** The agent's free amount of each resource that the tasks need, minus the amounts kept for restarting services. */
-function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): number[] {
+function freeFor(taskClass: TaskClass, host: Host, sections: readonly number[]): number[] {
   const head = taskClass.entries[0]!;
-  const free = taskClass.kinds!.map((kind) => sumOf(row.free, pools, kind));
+  const free = taskClass.kinds!.map((kind) => sumOf(host.free, sections, kind));
 
-  for (const { claim, kept } of row.parts) {
+  for (const { claim, kept } of host.parts) {
     if (claim.kind !== 'place' || claim.owner === head || outranks(head, claim.owner)) continue;
-    taskClass.kinds!.forEach((kind, i) => (free[i]! -= sumOf(kept, pools, kind)));
+    taskClass.kinds!.forEach((kind, i) => (free[i]! -= sumOf(kept, sections, kind)));
   }
   return free;
 }
@@ -100,24 +102,24 @@ function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): numb
  * now, because the scheduler cannot predict which model a task will release. A request for whole agents has no such
  * cap, since it waits for all GPUs anyway.
  */
-function tasksIn(cache: SchedulerCache, taskClass: TaskClass, row: Row, free: readonly number[]): number {
-  const isOfModel = usesSomeGpus(taskClass, row) && taskClass.layout?.isWhole.includes(true) !== true;
-  let tasks = isOfModel ? tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, row)) : Infinity;
-  for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(cache, taskClass, row, i, free[i]!));
+function tasksIn(cache: SchedulerCache, taskClass: TaskClass, host: Host, free: readonly number[]): number {
+  const isOfModel = usesSomeGpus(taskClass, host) && taskClass.layout?.isWhole.includes(true) !== true;
+  let tasks = isOfModel ? tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, host)) : Infinity;
+  for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(cache, taskClass, host, i, free[i]!));
   return tasks;
 }
 
 /** Whether one task could fit on the agent by `boundMs`. This quick test rules out most agents of a large cluster. */
 function mayFitBy(
   { kinds, least }: TaskClass,
-  { free, ends }: Row,
-  pools: readonly number[],
+  { free, ends }: Host,
+  sections: readonly number[],
   boundMs: number,
 ): boolean {
   for (let i = 0; i < least.length; i++) {
-    let sum = sumOf(free, pools, kinds![i]!);
+    let sum = sumOf(free, sections, kinds![i]!);
     for (let at = 0; at < ends.length && ends[at]!.endMs <= boundMs; at++)
-      sum += sumOf(ends[at]!.amounts, pools, kinds![i]!);
+      sum += sumOf(ends[at]!.amounts, sections, kinds![i]!);
     if (sum < least[i]!) return false;
   }
   return true;
@@ -127,58 +129,58 @@ function mayFitBy(
 export function visitSlots(
   cache: SchedulerCache,
   search: Search,
-  row: Row,
+  host: Host,
   boundMs: number,
   add: (slot: TimeSlot) => void,
 ): void {
   const { taskClass, nowMs, usesEstimates } = search;
-  const pools = poolsFor(cache, taskClass, row);
-  if (boundMs < Infinity && !mayFitBy(taskClass, row, pools, boundMs)) return;
+  const sections = sectionsFor(cache, taskClass, host);
+  if (boundMs < Infinity && !mayFitBy(taskClass, host, sections, boundMs)) return;
 
-  const most = Math.min(search.count, capacityOn(cache, taskClass, row));
-  if (most === 0 || !search.isAllowed(row)) return;
+  const most = Math.min(search.count, capacityOn(cache, taskClass, host));
+  if (most === 0 || !search.isAllowed(host)) return;
 
-  const free = freeFor(taskClass, row, pools);
-  const freeNow = tasksIn(cache, taskClass, row, free);
+  const free = freeFor(taskClass, host, sections);
+  const freeNow = tasksIn(cache, taskClass, host, free);
   let found = 0;
   let isEstimate = false;
 
   const addFitting = (fromMs: number, tasks: number, missing: number): void => {
-    const allowedMs = afterMaintenance(taskClass, row, Math.max(fromMs, nowMs));
-    if (tasks <= found || (allowedMs === Infinity && row.maintenance !== null && fromMs < Infinity)) return;
+    const allowedMs = afterMaintenance(taskClass, host, Math.max(fromMs, nowMs));
+    if (tasks <= found || (allowedMs === Infinity && host.maintenance !== null && fromMs < Infinity)) return;
 
     const startMs = allowedMs > Math.max(fromMs, nowMs) ? allowedMs : fromMs;
-    add({ row, tasks: tasks - found, startMs, missing, isEstimate, isPreferred: search.isPreferred(row) });
+    add({ host, tasks: tasks - found, startMs, missing, isEstimate, isPreferred: search.isPreferred(host) });
     found = tasks;
   };
 
-  if (afterMaintenance(taskClass, row, nowMs) === Infinity) return;
+  if (afterMaintenance(taskClass, host, nowMs) === Infinity) return;
   addFitting(0, Math.min(most, Math.floor(freeNow)), 0);
 
-  for (const end of row.ends) {
+  for (const end of host.ends) {
     if (found === most || end.endMs > boundMs) return;
     if (end.endMs < nowMs - LATE_MS || (end.isEstimate && !usesEstimates)) continue;
 
     isEstimate ||= end.isEstimate;
-    taskClass.kinds!.forEach((kind, i) => (free[i]! += sumOf(end.amounts, pools, kind)));
-    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(cache, taskClass, row, free))), 0);
+    taskClass.kinds!.forEach((kind, i) => (free[i]! += sumOf(end.amounts, sections, kind)));
+    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(cache, taskClass, host, free))), 0);
   }
 
   if (found < most && boundMs === Infinity)
-    addFitting(Infinity, most, 1 - Math.min(1, tasksIn(cache, taskClass, row, free) / most));
+    addFitting(Infinity, most, 1 - Math.min(1, tasksIn(cache, taskClass, host, free) / most));
 }
 
 /** Sums the tasks of these time slots by agent, up to `count` tasks in total. */
 export function placementsOf(slots: readonly TimeSlot[], count: number): Placement[] {
-  const byRow = new Map<Row, number>();
+  const byHost = new Map<Host, number>();
   let left = count;
-  for (const { row, tasks } of slots) {
+  for (const { host, tasks } of slots) {
     if (left === 0) break;
 
-    byRow.set(row, (byRow.get(row) ?? 0) + Math.min(tasks, left));
+    byHost.set(host, (byHost.get(host) ?? 0) + Math.min(tasks, left));
     left -= Math.min(tasks, left);
   }
-  return [...byRow].map(([row, tasks]) => ({ row, tasks }));
+  return [...byHost].map(([host, tasks]) => ({ host, tasks }));
 }
 
 /**
@@ -189,11 +191,11 @@ function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSl
   const packFirst = (count: number): Placement[] | null =>
     pack(taskClass, placementsOf(slots.slice(0, count), Infinity));
   const enough = 1 + insertionPoint([...slots.keys()], (at) => packFirst(at + 1) === null);
-  const left = new Map(packFirst(enough)?.map(({ row, tasks }) => [row, tasks]));
+  const left = new Map(packFirst(enough)?.map(({ host, tasks }) => [host, tasks]));
 
   return slots.slice(0, enough).flatMap((slot) => {
-    const tasks = Math.min(slot.tasks, left.get(slot.row) ?? 0);
-    left.set(slot.row, (left.get(slot.row) ?? 0) - tasks);
+    const tasks = Math.min(slot.tasks, left.get(slot.host) ?? 0);
+    left.set(slot.host, (left.get(slot.host) ?? 0) - tasks);
     return tasks === 0 ? [] : [{ ...slot, tasks }];
   });
 }
@@ -203,14 +205,14 @@ function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSl
  * might be spread over too few or too many agents.
  */
 function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
-  const { taskClass, rows } = search;
+  const { taskClass, hosts } = search;
   const isSooner = slotOrder(cache, taskClass);
   const slots: TimeSlot[] = [];
-  for (const row of rows) visitSlots(cache, search, row, Infinity, (slot) => slots.push(slot));
+  for (const host of hosts) visitSlots(cache, search, host, Infinity, (slot) => slots.push(slot));
   slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
 
   let best: readonly TimeSlot[] = [];
-  for (const ofGroup of groupBy(slots, ({ row }) => groupOf(taskClass, row)).values()) {
+  for (const ofGroup of groupBy(slots, ({ host }) => groupOf(taskClass, host)).values()) {
     const packed = soonestPacked(taskClass, ofGroup);
     if (packed.length > 0 && (best.length === 0 || isSooner(packed.at(-1)!, best.at(-1)!))) best = packed;
   }
@@ -228,15 +230,15 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
 
   const isSooner = slotOrder(cache, taskClass);
   const groups = new Map<string, Selection>();
-  for (const row of search.rows) {
+  for (const host of search.hosts) {
     // A gang may have to stay within one group of agents with the same attribute value, such as one rack. So select
     // slots for each group separately. Agents without the attribute form the group '', in which `visitSlots` finds no
     // slots.
-    const group = groupOf(taskClass, row);
+    const group = groupOf(taskClass, host);
     let selection = groups.get(group);
     if (selection === undefined) groups.set(group, (selection = new Selection(count, isSooner)));
 
-    visitSlots(cache, search, row, selection.boundMs, selection.add);
+    visitSlots(cache, search, host, selection.boundMs, selection.add);
   }
 
   let best: Selection | undefined;

@@ -8,7 +8,7 @@ import type { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import type { Client, ExpectedEnd, HeldResources } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
-import { plannedAmounts } from './pools.js';
+import { plannedAmounts } from './sections.js';
 import type { KnownEnd, SchedulerTable } from '../table.js';
 
 export function addEnd(scheduler: SchedulerTable, { index }: AgentRecord, end: KnownEnd): void {

@@ -4,15 +4,15 @@
  */
 import type { Resources } from '../../../resources/resources.js';
 import { type AgentSize, BUSY_LOAD, Families, nearestFirst, ratioOf, type Size } from '../../agents/families.js';
-import type { Row, SchedulerCache, Shape, TaskClass } from '../model.js';
-import { sumOfPools } from './pools.js';
+import type { Host, SchedulerCache, Shape, TaskClass } from '../model.js';
+import { sumOfSections } from './sections.js';
 
 /** Stands for the family of rare large agents and agents with GPUs, which all tasks try last. */
 export const LAST_FAMILY = -1;
 
-function sizeOfAgent({ names }: SchedulerCache, { total }: Row): AgentSize {
+function sizeOfAgent({ names }: SchedulerCache, { total }: Host): AgentSize {
   const amountOf = (name: string): number =>
-    names.includes(name) ? sumOfPools(total, names.indexOf(name), names.length) : 0;
+    names.includes(name) ? sumOfSections(total, names.indexOf(name), names.length) : 0;
   return { cpus: amountOf('cpus'), mem: amountOf('mem'), hasGpus: amountOf('gpus') > 0 };
 }
 
@@ -28,24 +28,24 @@ export function sizeOfTask({ names }: SchedulerCache, { kinds, amounts, least, l
 
 /** Sorts the agents into families. Call it after any agent is added, removed or changed. */
 export function assignFamilies(cache: SchedulerCache): void {
-  const equalRows = new Map<Resources, Row[]>();
-  for (const row of cache.rows) {
-    const { total } = row.profile;
-    if (equalRows.has(total)) equalRows.get(total)!.push(row);
-    else equalRows.set(total, [row]);
+  const equalHosts = new Map<Resources, Host[]>();
+  for (const host of cache.hosts) {
+    const { total } = host.profile;
+    if (equalHosts.has(total)) equalHosts.get(total)!.push(host);
+    else equalHosts.set(total, [host]);
   }
 
-  const groups = [...equalRows.values()].map((rows) => ({ rows, size: sizeOfAgent(cache, rows[0]!) }));
-  const families = new Families(new Map(groups.map(({ rows, size }) => [size, rows.length])));
+  const groups = [...equalHosts.values()].map((hosts) => ({ hosts, size: sizeOfAgent(cache, hosts[0]!) }));
+  const families = new Families(new Map(groups.map(({ hosts, size }) => [size, hosts.length])));
   cache.familyRatios = families.ratios;
   cache.largest.fill(0);
 
-  for (const { rows, size } of groups) {
+  for (const { hosts, size } of groups) {
     const family = size.hasGpus || families.isRareAndLarge(size) ? LAST_FAMILY : families.familyOf(size);
-    for (const row of rows) row.family = family;
+    for (const host of hosts) host.family = family;
 
     cache.largest.forEach((most, kind, largest) => {
-      largest[kind] = Math.max(most, sumOfPools(rows[0]!.total, kind, largest.length));
+      largest[kind] = Math.max(most, sumOfSections(hosts[0]!.total, kind, largest.length));
     });
   }
 }
@@ -84,7 +84,7 @@ export function familyOrder(cache: SchedulerCache, { size, layout }: TaskClass):
 }
 
 /** Compares two agents by the order in which the tasks try them. */
-export function agentOrder(cache: SchedulerCache, taskClass: TaskClass): (a: Row, b: Row) => number {
+export function agentOrder(cache: SchedulerCache, taskClass: TaskClass): (a: Host, b: Host) => number {
   const order = familyOrder(cache, taskClass);
   return (a, b) =>
     order === null || a.family === b.family ? a.rank - b.rank : order.indexOf(a.family) - order.indexOf(b.family);

@@ -9,7 +9,7 @@ import {
   type TaskClass,
   LONGEST_LOAN_MS,
   type Placement,
-  type Row,
+  type Host,
   type Shape,
 } from '../model.js';
 import { priorityClassOf, outranks } from '../order.js';
@@ -17,26 +17,26 @@ import type { QueuedRecord } from '../requests/records.js';
 import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
 import { needOn, tasksWith } from './needs.js';
 import { countsAgents, pack } from './packing.js';
-import { poolsFor, sumOf } from './pools.js';
+import { sectionsFor, sumOf } from './sections.js';
 
 /**
  * Whether the agent is active, meets the request's constraints, and is compatible with the framework's capabilities.
  * Ignores free resources.
  */
-export function suits(shape: Shape, row: Row): boolean {
-  return row.isOfferable && matches(shape, row);
+export function suits(shape: Shape, host: Host): boolean {
+  return host.isOfferable && matches(shape, host);
 }
 
 /** Like `suits`, but the agent need not be active. */
-function matches({ lacks, sample, client }: Shape, row: Row): boolean {
-  if ((row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
-  if (sample.near !== undefined && attributeValue(row.agent, sample.near) === null) return false;
+function matches({ lacks, sample, client }: Shape, host: Host): boolean {
+  if ((host.bars & lacks) !== 0 || sample.excludes?.(host.agent) === true) return false;
+  if (sample.near !== undefined && attributeValue(host.agent, sample.near) === null) return false;
 
-  return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
+  return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, host.agent);
 }
 
 /** Whether the agent's port ranges include every port number that the tasks require, free or not. */
-export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
+export function hasPorts({ ports }: Shape, { profile }: Host): boolean {
   return ports.length === 0 || ports.every((port) => hasPort(profile.total, port));
 }
 
@@ -44,7 +44,7 @@ export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
  * Whether the tasks' fixed ports are free on the agent, and not kept for a restarting service. The scheduler cannot
  * predict when a port will become free, so it never claims an agent on which a required port is busy.
  */
-export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Row): boolean {
+export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Host): boolean {
   const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
@@ -55,26 +55,26 @@ export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Ro
 }
 
 /** How many more tasks the class's placement rules allow on an agent, regardless of free resources. */
-export function allowedOn(taskClass: TaskClass, row: Row): number {
-  const { id } = row.agent;
+export function allowedOn(taskClass: TaskClass, host: Host): number {
+  const { id } = host.agent;
   if (taskClass.excluded.size > 0 && taskClass.excluded.has(id)) return 0;
   if (taskClass.avoided.size > 0 && !taskClass.isService && taskClass.avoided.has(id)) return 0;
-  if (taskClass.ports.length > 0 && !hasFreePorts(taskClass, row)) return 0;
+  if (taskClass.ports.length > 0 && !hasFreePorts(taskClass, host)) return 0;
 
-  const isUsable = (row.isOfferable || taskClass.lastResorts.has(id)) && matches(taskClass, row);
+  const isUsable = (host.isOfferable || taskClass.lastResorts.has(id)) && matches(taskClass, host);
   return isUsable ? taskClass.maxPerAgent - (taskClass.running?.get(id) ?? 0) : 0;
 }
 
 /** Whether the tasks stay off this agent until it answers pings again. */
-export function awaitsPing({ silent }: TaskClass, row: Row): boolean {
-  return silent.size > 0 && silent.has(row.agent.id);
+export function awaitsPing({ silent }: TaskClass, host: Host): boolean {
+  return silent.size > 0 && silent.has(host.agent.id);
 }
 
 /**
  * The earliest time, at or after `startMs`, at which a task can start without overlapping the agent's maintenance
  * window. Returns Infinity if the task must wait for a window that has no end.
  */
-export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, startMs: number): number {
+export function afterMaintenance({ durationMs }: Shape, { maintenance }: Host, startMs: number): number {
   if (maintenance === null) return startMs;
 
   // A task without a duration has no known end, so only its start must lie outside the maintenance window.
@@ -89,8 +89,8 @@ export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, st
  * same value form a group, and the whole gang must run in one group. Returns '' without `near` or without the
  * attribute.
  */
-export function groupOf({ sample: { near } }: Shape, row: Row): string {
-  return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
+export function groupOf({ sample: { near } }: Shape, host: Host): string {
+  return near === undefined ? '' : (attributeValue(host.agent, near) ?? '');
 }
 
 /**
@@ -122,12 +122,12 @@ export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: n
 }
 
 /**
- * How much of one resource the tasks can use on the agent now: the free amount (`row.free[at]`), minus any amount that
+ * How much of one resource the tasks can use on the agent now: the free amount (`host.free[at]`), minus any amount that
  * is off limits because of a claim.
  */
-export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: number): number {
-  let amount = row.free[at]!;
-  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, taskClass, nowMs)) amount -= kept[at]!;
+export function usableAt(host: Host, at: number, taskClass: TaskClass, nowMs: number): number {
+  let amount = host.free[at]!;
+  for (const { claim, kept } of host.parts) if (kept[at]! > 0 && binds(claim, taskClass, nowMs)) amount -= kept[at]!;
   return amount;
 }
 
@@ -138,43 +138,43 @@ export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: numb
 export function tasksNow(
   cache: SchedulerCache,
   taskClass: TaskClass,
-  row: Row,
+  host: Host,
   nowMs: number,
   quotaLeft: readonly number[] | null,
 ): number {
   const { kinds, least } = taskClass;
-  const pools = poolsFor(cache, taskClass, row);
+  const sections = sectionsFor(cache, taskClass, host);
 
   let tasks = Infinity;
   for (let i = 0; i < least.length; i++) {
     let sum = 0;
-    for (const pool of pools) {
-      const usable = usableAt(row, pool + kinds![i]!, taskClass, nowMs);
-      sum += pool === 0 && quotaLeft !== null ? Math.min(usable, quotaLeft[i]!) : usable;
+    for (const section of sections) {
+      const usable = usableAt(host, section + kinds![i]!, taskClass, nowMs);
+      sum += section === 0 && quotaLeft !== null ? Math.min(usable, quotaLeft[i]!) : usable;
     }
     if (sum < least[i]!) return 0;
 
-    tasks = Math.min(tasks, Math.floor(tasksWith(cache, taskClass, row, i, sum)));
+    tasks = Math.min(tasks, Math.floor(tasksWith(cache, taskClass, host, i, sum)));
   }
 
-  if (usesSomeGpus(taskClass, row)) {
-    tasks = Math.min(tasks, tasksWithGpus(cache, taskClass, usableGpus(cache, taskClass, row, nowMs)));
+  if (usesSomeGpus(taskClass, host)) {
+    tasks = Math.min(tasks, tasksWithGpus(cache, taskClass, usableGpus(cache, taskClass, host, nowMs)));
   }
 
-  if (afterMaintenance(taskClass, row, nowMs) > nowMs || awaitsPing(taskClass, row)) return 0;
-  return Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
+  if (afterMaintenance(taskClass, host, nowMs) > nowMs || awaitsPing(taskClass, host)) return 0;
+  return Math.max(0, Math.min(tasks, allowedOn(taskClass, host)));
 }
 
 /**
  * How many GPUs of the required model the tasks can use now: the agent's free GPUs, minus any that are off limits
  * because of a claim. REQUIRES: only some of the agent's GPUs have that model (`usesSomeGpus`).
  */
-function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs: number): number {
-  const pools = poolsFor(cache, taskClass, row);
-  let gpus = freeGpusOfModel(cache, taskClass, row);
-  for (const { claim, kept } of row.parts) {
-    const isKept = binds(claim, taskClass, nowMs) && shareGpus(taskClass, claim.owner.shape, row);
-    if (isKept) gpus -= sumOf(kept, pools, cache.names.indexOf('gpus'));
+function usableGpus(cache: SchedulerCache, taskClass: TaskClass, host: Host, nowMs: number): number {
+  const sections = sectionsFor(cache, taskClass, host);
+  let gpus = freeGpusOfModel(cache, taskClass, host);
+  for (const { claim, kept } of host.parts) {
+    const isKept = binds(claim, taskClass, nowMs) && shareGpus(taskClass, claim.owner.shape, host);
+    if (isKept) gpus -= sumOf(kept, sections, cache.names.indexOf('gpus'));
   }
   return gpus;
 }
@@ -183,63 +183,63 @@ function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs
  * Whether a task that uses this agent exclusively would exceed its role's quota limit, even if the role ran nothing
  * else. REQUIRES: the shape has a layout.
  */
-export function isAboveLimit(cache: SchedulerCache, shape: Shape, row: Row): boolean {
+export function isAboveLimit(cache: SchedulerCache, shape: Shape, host: Host): boolean {
   const limits = cache.quotas.get(shape.quotaRole)?.limits;
-  if (limits === undefined || poolsFor(cache, shape, row).length > 1) return false;
+  if (limits === undefined || sectionsFor(cache, shape, host).length > 1) return false;
 
   return shape.kinds!.some(
-    (kind, at) => shape.layout!.isWhole[at]! && needOn(cache, shape, row, at, 1) > limits[kind]!,
+    (kind, at) => shape.layout!.isWhole[at]! && needOn(cache, shape, host, at, 1) > limits[kind]!,
   );
 }
 
 /** How many tasks fit on the agent if it is idle. With `besideServices`, its services are assumed to keep running. */
-export function tasksOnEmpty(cache: SchedulerCache, shape: Shape, row: Row, besideServices: boolean): number {
+export function tasksOnEmpty(cache: SchedulerCache, shape: Shape, host: Host, besideServices: boolean): number {
   const { kinds, layout } = shape;
-  if (kinds === null || !hasPorts(shape, row) || (layout !== null && isAboveLimit(cache, shape, row))) return 0;
+  if (kinds === null || !hasPorts(shape, host) || (layout !== null && isAboveLimit(cache, shape, host))) return 0;
 
-  const pools = poolsFor(cache, shape, row);
-  let tasks = usesSomeGpus(shape, row) ? tasksWithGpus(cache, shape, gpusOfModel(shape, row)) : Infinity;
+  const sections = sectionsFor(cache, shape, host);
+  let tasks = usesSomeGpus(shape, host) ? tasksWithGpus(cache, shape, gpusOfModel(shape, host)) : Infinity;
   for (let i = 0; i < kinds.length; i++) {
-    const amount = sumOf(row.total, pools, kinds[i]!) - (besideServices ? row.services[kinds[i]!]! : 0);
-    tasks = Math.min(tasks, Math.floor(tasksWith(cache, shape, row, i, amount)));
+    const amount = sumOf(host.total, sections, kinds[i]!) - (besideServices ? host.services[kinds[i]!]! : 0);
+    tasks = Math.min(tasks, Math.floor(tasksWith(cache, shape, host, i, amount)));
   }
   return Math.max(0, tasks);
 }
 
 /** How many more tasks of the class the agent could run once all batch work there has ended. */
-export function capacityOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): number {
-  const tasks = tasksOnEmpty(cache, taskClass, row, true);
-  return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
+export function capacityOn(cache: SchedulerCache, taskClass: TaskClass, host: Host): number {
+  const tasks = tasksOnEmpty(cache, taskClass, host, true);
+  return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, host)));
 }
 
 /**
  * Lists the agents on which tasks fit, with the number of tasks that fit on each. Returns one list for each group of
  * agents, such as a rack (see `groupOf`).
  */
-export function candidateGroups(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
+export function candidateGroups(shape: Shape, hosts: Iterable<Host>, tasksOn: (host: Host) => number): Placement[][] {
   const groups = new Map<string, Placement[]>();
-  for (const row of rows) {
-    const tasks = tasksOn(row);
+  for (const host of hosts) {
+    const tasks = tasksOn(host);
     if (tasks === 0) continue;
 
-    const group = groupOf(shape, row);
+    const group = groupOf(shape, host);
     if (!groups.has(group)) groups.set(group, []);
-    groups.get(group)!.push({ row, tasks });
+    groups.get(group)!.push({ host, tasks });
   }
   return [...groups.values()];
 }
 
 /** Whether these agents have capacity for one task of the request, or for all its tasks if it is a gang. */
-export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
+export function isEnough(shape: Shape, hosts: Iterable<Host>, tasksOn: (host: Host) => number): boolean {
   if (countsAgents(shape))
-    return candidateGroups(shape, rows, tasksOn).some((candidates) => pack(shape, candidates) !== null);
+    return candidateGroups(shape, hosts, tasksOn).some((candidates) => pack(shape, candidates) !== null);
 
   const sums = new Map<string, number>();
-  for (const row of rows) {
-    const tasks = tasksOn(row);
+  for (const host of hosts) {
+    const tasks = tasksOn(host);
     if (tasks === 0) continue;
 
-    const group = groupOf(shape, row);
+    const group = groupOf(shape, host);
     const sum = (sums.get(group) ?? 0) + tasks;
     if (sum >= shape.gangSize) return true;
 
@@ -254,20 +254,20 @@ export function hasCapacity(cache: SchedulerCache, taskClass: TaskClass): boolea
   // ports.
   if (taskClass.ports.length > 0) taskClass.hasCapacity = null;
 
-  return (taskClass.hasCapacity ??= isEnough(taskClass, cache.rows, (row) => capacityOn(cache, taskClass, row)));
+  return (taskClass.hasCapacity ??= isEnough(taskClass, cache.hosts, (host) => capacityOn(cache, taskClass, host)));
 }
 
 /**
  * Whether the agent has too little free of a special resource that the tasks need. Any resource other than cpus and
  * memory is special, such as GPUs. Resources that the shape `except` also needs are not checked.
  */
-export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
-  const pools = poolsFor(cache, shape, row);
+export function lacksSpecial(cache: SchedulerCache, shape: Shape, host: Host, tasks: number, except?: Shape): boolean {
+  const sections = sectionsFor(cache, shape, host);
   return shape.kinds!.some((kind, at) => {
     if (!cache.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
 
-    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
-    const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
+    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, host);
+    const free = isOfModel ? freeGpusOfModel(cache, shape, host) : sumOf(host.free, sections, kind);
 
     // Compare with the requested amount, even if the job takes whole agents. Take such a job that requests 1 GPU, on an
     // agent with 3 of 4 GPUs free. It must not count as lacking GPUs: a claim that lacks GPUs may keep only special
@@ -280,8 +280,8 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
  * Whether starting a task of `second` on the agent could delay `first`. For example, a task that takes only cpus does
  * not delay a job that waits for a GPU of that agent.
  */
-export function competes(cache: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
-  return capacityOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
+export function competes(cache: SchedulerCache, first: TaskClass, second: Shape, host: Host): boolean {
+  return capacityOn(cache, first, host) > 0 && !lacksSpecial(cache, first, host, 1, second);
 }
 
 /**
@@ -289,7 +289,7 @@ export function competes(cache: SchedulerCache, first: TaskClass, second: Shape,
  * service's instances on the agent, plus a large penalty if the service should avoid the agent. Other failures only
  * break ties: they add less than 1, and the latest adds the most.
  */
-export function spreadScore({ avoided, running, entries }: TaskClass, { agent: { id } }: Row): number {
+export function spreadScore({ avoided, running, entries }: TaskClass, { agent: { id } }: Host): number {
   const { failedOn } = (entries[0]!.record as QueuedRecord).queued;
   const recency = (failedOn.indexOf(id) + 1) / (failedOn.length + 1);
 

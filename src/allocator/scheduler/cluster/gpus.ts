@@ -3,7 +3,7 @@
  * later. Until then the scheduler assumes the worst: that the task took the model that a waiting request needs.
  */
 import { hasModel } from '../../../resources/devices.js';
-import type { SchedulerCache, Gpu, Row, Shape } from '../model.js';
+import type { SchedulerCache, Gpu, Host, Shape } from '../model.js';
 
 const MATCHES = new WeakMap<readonly Gpu[], Map<string, readonly Gpu[]>>();
 
@@ -18,7 +18,7 @@ function matching(gpus: readonly Gpu[], wanted: string): readonly Gpu[] {
  * Whether the tasks can use only some of the agent's GPUs: they require a GPU model, the agent has several models, and
  * not all of its GPUs match.
  */
-export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
+export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Host): boolean {
   return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
 }
 
@@ -26,7 +26,7 @@ export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
  * How many GPUs of the required model the agent has, free or not, in thousandths (2 GPUs are 2000). REQUIRES: only some
  * of its GPUs have that model (`usesSomeGpus`).
  */
-export function gpusOfModel({ gpuModel }: Shape, { gpus }: Row): number {
+export function gpusOfModel({ gpuModel }: Shape, { gpus }: Host): number {
   return 1000 * matching(gpus!, gpuModel!).length;
 }
 
@@ -34,7 +34,7 @@ export function gpusOfModel({ gpuModel }: Shape, { gpus }: Row): number {
  * How many GPUs of the required model are certainly free on the agent, in thousandths. A GPU that is allocated, but not
  * yet reported as busy, is assumed to have that model. REQUIRES: only some GPUs have it (`usesSomeGpus`).
  */
-export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, { gpus, total, free }: Row): number {
+export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, { gpus, total, free }: Host): number {
   let allocated = 0;
   for (let at = names.indexOf('gpus'); at < total.length; at += names.length) allocated += total[at]! - free[at]!;
 
@@ -45,9 +45,9 @@ export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, 
 
 /**
  * Whether both shapes require a GPU model, and some GPU of the agent satisfies both. REQUIRES:
- * `usesSomeGpus(first, row)` is true.
+ * `usesSomeGpus(first, host)` is true.
  */
-export function shareGpus(first: Shape, second: Shape, { gpus }: Row): boolean {
+export function shareGpus(first: Shape, second: Shape, { gpus }: Host): boolean {
   if (second.gpuModel === null) return false;
 
   const own = matching(gpus!, first.gpuModel!);

@@ -21,9 +21,9 @@ export function packFirst({ layout, gangSize }: Shape, candidates: readonly Plac
   if (sum < gangSize || count < min || count > max) return null;
 
   // This must match how the job controller later distributes the tasks over the offered agents.
-  const chosen = sortedNaturally(candidates.slice(0, count), ({ row }) => row.hostname);
+  const chosen = sortedNaturally(candidates.slice(0, count), ({ host }) => host.hostname);
   const limits = chosen.map(({ tasks }) => tasks);
-  return spreadOver(gangSize, limits).map((tasks, at) => ({ row: chosen[at]!.row, tasks }));
+  return spreadOver(gangSize, limits).map((tasks, at) => ({ host: chosen[at]!.host, tasks }));
 }
 
 /**

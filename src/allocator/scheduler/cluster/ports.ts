@@ -5,7 +5,7 @@
 import { ranges } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
 import { amountsFor, hasPort, takeForTask } from '../../../resources/task-resources.js';
-import { lastOf, plannedAmounts } from './pools.js';
+import { lastOf, plannedAmounts } from './sections.js';
 
 export function portsIn(resources: Resources): Resources {
   return resources.filter(({ descriptor }) => descriptor.name === 'ports' && descriptor.type === 'RANGES');
@@ -24,7 +24,7 @@ export function numberedPorts(ports: Resources, numbers: Iterable<number>, most 
   return takeForTask(ports, Resources.of([ranges('ports', pairs)])) ?? Resources.EMPTY;
 }
 
-/** Selects up to `count` of these ports. Within each pool, the highest port numbers are selected. */
+/** Selects up to `count` of these ports. Within each section, the highest port numbers are selected. */
 export function lastPorts(ports: Resources, count: number): Resources {
   const amounts = new Map<string, number>();
   let left = 1000 * count;

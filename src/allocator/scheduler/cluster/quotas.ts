@@ -6,12 +6,12 @@ import type { Quantities } from '../../../resources/quantities.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { SchedulerCache, Claim, Entry, TaskClass, Placement, Row, Shape } from '../model.js';
+import type { SchedulerCache, Claim, Entry, TaskClass, Placement, Host, Shape } from '../model.js';
 import { outranks } from '../order.js';
 import { mayBorrow, candidateGroups, suits, tasksOnEmpty } from './filters.js';
 import { needOn } from './needs.js';
 import { pack, packFirst } from './packing.js';
-import { poolsFor, sumOf } from './pools.js';
+import { sectionsFor, sumOf } from './sections.js';
 
 /** Copies the quotas into the cache. Returns whether the set of roles with a quota has changed. */
 export function readQuotas({ roleTree }: AllocatorState, { quotas, names }: SchedulerCache): boolean {
@@ -50,7 +50,7 @@ export function headroomOf({ quotas }: SchedulerCache, kind: number, except?: st
 /** The total resources that these placements take, in the order of `Shape.kinds`. */
 export function amountsOn(cache: SchedulerCache, shape: Shape, placements: readonly Placement[]): number[] {
   return shape.amounts.map((_, at) => {
-    return placements.reduce((sum, { row, tasks }) => sum + needOn(cache, shape, row, at, tasks), 0);
+    return placements.reduce((sum, { host, tasks }) => sum + needOn(cache, shape, host, at, tasks), 0);
   });
 }
 
@@ -58,7 +58,7 @@ export function amountsOn(cache: SchedulerCache, shape: Shape, placements: reado
 export function smallestFirst(cache: SchedulerCache, shape: Shape, candidates: readonly Placement[]): Placement[] {
   const sized = candidates.map((candidate) => ({
     candidate,
-    sizes: amountsOn(cache, shape, [{ row: candidate.row, tasks: 1 }]),
+    sizes: amountsOn(cache, shape, [{ host: candidate.host, tasks: 1 }]),
   }));
   sized.sort((a, b) => a.sizes.reduce((order, size, at) => order || size - b.sizes[at]!, 0));
   return sized.map(({ candidate }) => candidate);
@@ -73,8 +73,8 @@ export function startAmounts(cache: SchedulerCache, shape: Shape): readonly numb
   if (layout === null) return gangSize === 1 ? amounts : amounts.map((amount) => amount * gangSize);
   if (layout.start?.scan === cache.scan) return layout.start.amounts;
 
-  const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(cache, shape, row, true) : 0);
-  const packed = candidateGroups(shape, cache.rows, tasksOn).map((candidates) => {
+  const tasksOn = (host: Host): number => (suits(shape, host) ? tasksOnEmpty(cache, shape, host, true) : 0);
+  const packed = candidateGroups(shape, cache.hosts, tasksOn).map((candidates) => {
     const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(cache, shape, candidates)) : null;
     return smallest ?? pack(shape, candidates);
   });
@@ -192,7 +192,7 @@ export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readon
     free: [...cache.free],
     quotas: new Map(cache.quotas).set(shape.quotaRole, later),
   };
-  const ends = cache.rows.flatMap((row) => row.ends.filter((end) => end.quota === quota && !end.isEstimate));
+  const ends = cache.hosts.flatMap((host) => host.ends.filter((end) => end.quota === quota && !end.isEstimate));
   for (const { endMs, amounts } of ends.filter((end) => end.endMs >= firstMs).sort((a, b) => a.endMs - b.endMs)) {
     for (const kind of shape.kinds!) {
       later.used[kind]! -= amounts[kind]!;
@@ -214,12 +214,12 @@ export function exceedsLimit(cache: SchedulerCache, shape: Shape): boolean {
 
 /** Sums one resource over all reservations in the cluster that these tasks may use. */
 function reservedFor(cache: SchedulerCache, shape: Shape, kind: number): number {
-  if (cache.reservedRows === 0) return 0;
+  if (cache.reservedHosts === 0) return 0;
 
   let sum = 0;
-  for (const row of cache.rows) {
-    if (row.pools.length > 1 && suits(shape, row))
-      sum += sumOf(row.total, poolsFor(cache, shape, row), kind) - row.total[kind]!;
+  for (const host of cache.hosts) {
+    if (host.sections.length > 1 && suits(shape, host))
+      sum += sumOf(host.total, sectionsFor(cache, shape, host), kind) - host.total[kind]!;
   }
   return sum;
 }

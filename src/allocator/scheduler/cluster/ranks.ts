@@ -6,8 +6,8 @@
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
-import type { SchedulerCache, Row } from '../model.js';
-import { sumOfPools } from './pools.js';
+import type { SchedulerCache, Host } from '../model.js';
+import { sumOfSections } from './sections.js';
 
 /**
  * How strongly each resource counts when agents are ranked by size; the default is 1. Disk counts little, because disk
@@ -33,26 +33,26 @@ export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): str
  * Sorts the agents so that agents with GPUs or a large fraction of the cluster's resources are tried last. Call it
  * after any agent is added, removed or changed, since that changes the fractions of all agents.
  */
-export function rankRows(cache: SchedulerCache): void {
-  const { names, rowOf } = cache;
-  const amountOn = (row: Row, kind: number): number => sumOfPools(row.total, kind, names.length);
+export function rankHosts(cache: SchedulerCache): void {
+  const { names, hostOf } = cache;
+  const amountOn = (host: Host, kind: number): number => sumOfSections(host.total, kind, names.length);
 
   // Start from the previous order, because sorting a nearly sorted list is fast.
-  const kept = cache.rows.filter((row) => rowOf.get(row.agent.index) === row);
-  const rows = kept.concat([...rowOf.values()].filter(({ rank }) => Number.isNaN(rank)));
+  const kept = cache.hosts.filter((host) => hostOf.get(host.agent.index) === host);
+  const hosts = kept.concat([...hostOf.values()].filter(({ rank }) => Number.isNaN(rank)));
   const factors = names.map((name, kind) => {
-    const total = rows.reduce((sum, row) => sum + amountOn(row, kind), 0);
+    const total = hosts.reduce((sum, host) => sum + amountOn(host, kind), 0);
     return total === 0 ? 0 : ((WEIGHTS.get(name) ?? 1) * PARTS) / total;
   });
 
   const gpus = names.indexOf('gpus');
-  const scored = rows.map((row) => ({
-    row,
-    hasGpus: Number(gpus >= 0 && amountOn(row, gpus) > 0),
-    scarcity: factors.reduce((sum, factor, kind) => sum + Math.round(factor * amountOn(row, kind)), 0),
+  const scored = hosts.map((host) => ({
+    host,
+    hasGpus: Number(gpus >= 0 && amountOn(host, gpus) > 0),
+    scarcity: factors.reduce((sum, factor, kind) => sum + Math.round(factor * amountOn(host, kind)), 0),
   }));
-  scored.sort((a, b) => a.hasGpus - b.hasGpus || a.scarcity - b.scarcity || (a.row.sortKey < b.row.sortKey ? -1 : 1));
+  scored.sort((a, b) => a.hasGpus - b.hasGpus || a.scarcity - b.scarcity || (a.host.sortKey < b.host.sortKey ? -1 : 1));
 
-  cache.rows = scored.map(({ row }) => row);
-  cache.rows.forEach((row, at) => (row.rank = at));
+  cache.hosts = scored.map(({ host }) => host);
+  cache.hosts.forEach((host, at) => (host.rank = at));
 }

@@ -1,19 +1,19 @@
 /** The candidate agents of one scan. No resources become free during a scan, so the lists stay valid until its end. */
 import { cached } from '../../../base/cached.js';
 import { groupBy } from '../../../base/group-by.js';
-import { sumOfPools } from '../cluster/pools.js';
-import type { TaskClass, Row } from '../model.js';
+import { sumOfSections } from '../cluster/sections.js';
+import type { TaskClass, Host } from '../model.js';
 
 /** A list of agents that may be incomplete: `extend` appends the next one to `known`, and is false if none is left. */
 interface Source {
-  readonly known: readonly Row[];
+  readonly known: readonly Host[];
   extend(): boolean;
 }
 
 const NO_MORE = (): boolean => false;
 
 /** The list of all agents is divided only once, since it is replaced whenever an agent changes. */
-const byFamily = cached((rows: readonly Row[]) => groupBy(rows, ({ family }) => family));
+const byFamily = cached((hosts: readonly Host[]) => groupBy(hosts, ({ family }) => family));
 
 /**
  * The agents of `sources` that pass the filter `isSelected`, in the order in which they are tried. The filter runs
@@ -22,7 +22,7 @@ const byFamily = cached((rows: readonly Row[]) => groupBy(rows, ({ family }) => 
  */
 export class Candidates {
   /** The agents that have passed the filter so far. */
-  readonly known: Row[] = [];
+  readonly known: Host[] = [];
   /** The index of the source that is being read, and how many of its agents have been examined. */
   private source = 0;
   private examined = 0;
@@ -38,14 +38,14 @@ export class Candidates {
   private constructor(
     private readonly kinds: number,
     private readonly sources: readonly Source[],
-    private readonly isSelected: (row: Row) => boolean,
+    private readonly isSelected: (host: Host) => boolean,
   ) {}
 
-  static among(kinds: number, rows: readonly Row[], isSelected: (row: Row) => boolean): Candidates {
-    return new Candidates(kinds, [{ known: rows, extend: NO_MORE }], isSelected);
+  static among(kinds: number, hosts: readonly Host[], isSelected: (host: Host) => boolean): Candidates {
+    return new Candidates(kinds, [{ known: hosts, extend: NO_MORE }], isSelected);
   }
 
-  get rows(): readonly Row[] {
+  get hosts(): readonly Host[] {
     while (this.extend());
     return this.known;
   }
@@ -55,10 +55,10 @@ export class Candidates {
     for (; this.source < this.sources.length; this.source++, this.examined = 0) {
       const source = this.sources[this.source]!;
       while (this.examined < source.known.length || source.extend()) {
-        const row = source.known[this.examined++]!;
-        if (!this.isSelected(row)) continue;
+        const host = source.known[this.examined++]!;
+        if (!this.isSelected(host)) continue;
 
-        this.known.push(row);
+        this.known.push(host);
         return true;
       }
     }
@@ -86,8 +86,8 @@ export class Candidates {
 
   private divide(): Map<number, Candidates> {
     const families = new Map<number, Candidates>();
-    for (const [family, rows] of byFamily(this.sources[0]!.known))
-      families.set(family, Candidates.among(this.kinds, rows, this.isSelected));
+    for (const [family, hosts] of byFamily(this.sources[0]!.known))
+      families.set(family, Candidates.among(this.kinds, hosts, this.isSelected));
     return families;
   }
 
@@ -97,8 +97,8 @@ export class Candidates {
     const known = this.bySize.get(sizeKey);
     if (known !== undefined) return known;
 
-    const hasEnoughFree = ({ free }: Row): boolean =>
-      least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
+    const hasEnoughFree = ({ free }: Host): boolean =>
+      least.every((need, i) => sumOfSections(free, kinds![i]!, this.kinds) >= need);
     const selected = new Candidates(this.kinds, [this], hasEnoughFree);
     this.bySize.set(sizeKey, selected);
     return selected;
@@ -110,9 +110,9 @@ export class Candidates {
 
     this.starts = starts;
     this.most = new Array<number>(this.kinds).fill(0);
-    for (const { free } of this.rows) {
+    for (const { free } of this.hosts) {
       for (let kind = 0; kind < this.kinds; kind++)
-        this.most[kind] = Math.max(this.most[kind]!, sumOfPools(free, kind, this.kinds));
+        this.most[kind] = Math.max(this.most[kind]!, sumOfSections(free, kind, this.kinds));
     }
   }
 

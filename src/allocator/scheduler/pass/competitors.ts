@@ -15,7 +15,7 @@ import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { withoutRank } from '../../demand/priorities.js';
 import { capacityOn } from '../cluster/filters.js';
-import type { SchedulerCache, Entry, TaskClass, Placement, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Placement, Host } from '../model.js';
 import { isQueued } from '../requests/records.js';
 import { NEEDED_BY_TASKS, pathOf } from './open-offers.js';
 import { heldByNode, roleOfNode, shareOfNode, shareOfStart, weightOf } from './shares.js';
@@ -75,7 +75,7 @@ export class Competitors {
 
     // Repeat the check, ignoring frameworks that have recently declined all of these agents. Their offer filters would
     // block a new offer anyway. Reading the filters is costly, so this check comes last.
-    const refusing = placements.map(({ row }) => this.clientsRefusing(row));
+    const refusing = placements.map(({ host }) => this.clientsRefusing(host));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
   }
@@ -90,8 +90,8 @@ export class Competitors {
       if (state.clients.records[client.index] !== client || !this.comesAfter(client, taskClass.entries[0]!)) continue;
 
       for (const index of agents) {
-        const row = cache.rowOf.get(index);
-        if (row !== undefined && capacityOn(cache, taskClass, row) > 0) return true;
+        const host = cache.hostOf.get(index);
+        if (host !== undefined && capacityOn(cache, taskClass, host) > 0) return true;
       }
     }
     return false;
@@ -177,7 +177,7 @@ export class Competitors {
     });
   }
 
-  private clientsRefusing({ agent }: Row): Set<number> {
+  private clientsRefusing({ agent }: Host): Set<number> {
     const { filters, scheduler } = this.state;
     const withheld = scheduler.withheld.get(agent.index);
     return filters.clientsRefusing(agent, withheld === undefined ? agent.available : agent.available.minus(withheld));

@@ -10,8 +10,8 @@ import type { Client, Offer, PlannedOffer } from '../../model.js';
 import { hold } from '../../offers/holdings.js';
 import type { AllocatorState } from '../../state.js';
 import { addEnd } from '../cluster/ends.js';
-import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts, sumOfPools } from '../cluster/pools.js';
-import { type SchedulerCache, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
+import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts, sumOfSections } from '../cluster/sections.js';
+import { type SchedulerCache, type Claim, type Entry, type Placement, type Host, START_MARGIN_MS } from '../model.js';
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
@@ -32,9 +32,9 @@ export function withMargin({ fromMs }: Pick<Claim, 'fromMs'>): number {
 /** The tasks of one request that start on one agent in one scan. */
 interface Start {
   readonly entry: Entry;
-  readonly row: Row;
+  readonly host: Host;
   tasks: number;
-  /** The resources that the tasks take on the agent. Indexed like `Row.free`. */
+  /** The resources that the tasks take on the agent. Indexed like `Host.free`. */
   readonly amounts: number[];
 }
 
@@ -48,7 +48,7 @@ export class Starts {
   /** An estimate of the master's work to start everything placed so far. One unit is the cost of starting one task. */
   work = 0;
   private readonly byEntry = new Map<Entry, Start[]>();
-  private readonly byRow = new Map<Row, Start[]>();
+  private readonly byHost = new Map<Host, Start[]>();
   private readonly clients = new Set<Client>();
 
   constructor(
@@ -56,21 +56,21 @@ export class Starts {
     private readonly cache: SchedulerCache,
   ) {}
 
-  add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
+  add(entry: Entry, { host, tasks }: Placement, amounts: readonly number[]): void {
     this.work += tasks;
 
-    const onRow = this.byRow.get(row) ?? [];
-    const known = onRow.find((start) => start.entry === entry);
+    const onHost = this.byHost.get(host) ?? [];
+    const known = onHost.find((start) => start.entry === entry);
     if (known !== undefined) {
       known.tasks += tasks;
       amounts.forEach((amount, at) => (known.amounts[at]! += amount));
       return;
     }
 
-    const start = { entry, row, tasks, amounts: [...amounts] };
+    const start = { entry, host, tasks, amounts: [...amounts] };
     this.work += TASKS_PER_OFFER + (this.byEntry.has(entry) ? 0 : TASKS_PER_REQUEST);
-    onRow.push(start);
-    this.byRow.set(row, onRow);
+    onHost.push(start);
+    this.byHost.set(host, onHost);
     if (!this.byEntry.has(entry)) this.byEntry.set(entry, []);
     this.byEntry.get(entry)!.push(start);
   }
@@ -82,7 +82,7 @@ export class Starts {
   book(): void {
     for (const [entry, starts] of this.byEntry) this.offer(entry, starts);
     this.byEntry.clear();
-    this.byRow.clear();
+    this.byHost.clear();
   }
 
   private offer(entry: Entry, starts: readonly Start[]): void {
@@ -93,22 +93,22 @@ export class Starts {
 
     if (parts.includes(null)) {
       this.isAnyLeft = true;
-      for (const { row } of starts) state.scheduler.touchAgent(row.agent.index);
+      for (const { host } of starts) state.scheduler.touchAgent(host.agent.index);
       if (isQueued(record)) state.scheduler.queues.changed.add(record);
       if (record.gang === true) return;
     }
 
     const gang = record.gang === true ? ++state.gangs.offered : undefined;
     const endMs = state.clockMs + shape.durationMs;
-    starts.forEach(({ row, tasks }, at) => {
+    starts.forEach(({ host, tasks }, at) => {
       const resources = parts[at]!;
       if (resources === null) return;
 
-      const { agent } = row;
+      const { agent } = host;
       hold(state, client, agent, resources, 1);
       addEnd(state.scheduler, agent, { client, endMs, isEstimate: false, amounts: plannedAmounts(resources) });
 
-      const offer = offerOf(entry, row, resources, endMs);
+      const offer = offerOf(entry, host, resources, endMs);
       this.offers.push(gang === undefined ? offer : { ...offer, gang });
       if (isQueued(record)) noteServed(state, record, offer, tasks);
       else record.wanted -= tasks;
@@ -141,10 +141,10 @@ export class Starts {
 
   /** The resources to offer for these starting tasks; null if the agent no longer has them available. */
   private resourcesFor(start: Start): Resources | null {
-    const { row, amounts } = start;
+    const { host, amounts } = start;
     const { names } = this.cache;
-    const { available } = row.agent;
-    const others = this.byRow.get(row)!;
+    const { available } = host.agent;
+    const others = this.byHost.get(host)!;
     others.splice(others.indexOf(start), 1);
 
     const taken = new Map<string, number>();
@@ -153,7 +153,7 @@ export class Starts {
       const needed = amounts[at]!;
       if (needed === 0) continue;
 
-      const key = keyOf(row.pools[Math.floor(at / names.length)]!, names[at % names.length]!);
+      const key = keyOf(host.sections[Math.floor(at / names.length)]!, names[at % names.length]!);
       const free = amountAt(available, key);
       if (free < needed) return null;
 
@@ -163,7 +163,7 @@ export class Starts {
 
       // For a set or range resource, the scheduler does not know which items the task wants. So offer as many free
       // items as possible, leaving just enough for the agent's claims and other starting tasks.
-      const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
+      const wanted = [...others.map((other) => other.amounts[at]!), ...host.parts.map(({ kept }) => kept[at]!)];
       const sum = wanted.reduce((a, b) => a + b, 0);
       if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
     }
@@ -177,18 +177,18 @@ export class Starts {
    * the fixed ports of other jobs. All remaining free ports stay in the offer.
    */
   private withoutPortsOfOthers(resources: Resources, start: Start, others: readonly Start[]): Resources {
-    const { entry, row } = start;
+    const { entry, host } = start;
     const { names } = this.cache;
     const kind = names.indexOf('ports');
     if (!entry.shape.kinds!.includes(kind)) return resources;
 
     const needOf = ({ shape }: Entry, amounts: readonly number[]): PortNeed => {
-      const count = Math.ceil(sumOfPools(amounts, kind, names.length) / 1000);
+      const count = Math.ceil(sumOfSections(amounts, kind, names.length) / 1000);
       return { any: Math.max(0, count - shape.ports.length), fixed: shape.ports };
     };
     const here = [
       ...others.map((other) => needOf(other.entry, other.amounts)),
-      ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
+      ...host.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
     // If any job requires a fixed port, such as 8080, keep that port out of the offers to other jobs, on every agent.
@@ -205,10 +205,10 @@ export class Starts {
  * Builds an offer. If the offer uses claimed resources (backfill), it carries a deadline: its tasks must end by the
  * claim's start time, even if the framework launches them late.
  */
-function offerOf({ serial, client, record, shape }: Entry, row: Row, resources: Resources, endMs: number): Offer {
-  const claim = row.parts.find((part) => part.claim.fromMs < Infinity && part.claim.fromMs >= endMs)?.claim;
+function offerOf({ serial, client, record, shape }: Entry, host: Host, resources: Resources, endMs: number): Offer {
+  const claim = host.parts.find((part) => part.claim.fromMs < Infinity && part.claim.fromMs >= endMs)?.claim;
   const untilMs = claim === undefined ? Infinity : withMargin(claim);
-  const { maintenance } = row;
+  const { maintenance } = host;
 
   const planned: { -readonly [Key in keyof PlannedOffer]: PlannedOffer[Key] } = {
     serial,
@@ -221,7 +221,7 @@ function offerOf({ serial, client, record, shape }: Entry, row: Row, resources: 
   return {
     frameworkId: client.framework.id,
     role: client.role.name,
-    agentId: row.agent.id,
+    agentId: host.agent.id,
     resources,
     unavailability: untilMs < (maintenance?.startMs ?? Infinity) ? { startMs: untilMs } : maintenance,
     planned,

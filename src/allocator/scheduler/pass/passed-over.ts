@@ -65,7 +65,7 @@ export class PassedOver {
       if (hasClaim ? !outranks(other.entries[0]!, later) : !this.isProtected(other, later)) return false;
       return (
         competesForQuota(cache, other, taskClass, state.clockMs) ||
-        placements.some(({ row }) => competes(cache, other, taskClass, row))
+        placements.some(({ host }) => competes(cache, other, taskClass, host))
       );
     });
   }
@@ -134,7 +134,7 @@ export class PassedOver {
 
     this.unclaimed = [];
     for (const taskClass of unclaimed) {
-      if (isChosen(taskClass)) search.close(beginClaim(state, cache, taskClass, search.rowsFor(taskClass)));
+      if (isChosen(taskClass)) search.close(beginClaim(state, cache, taskClass, search.hostsFor(taskClass)));
       else this.unclaimed.push(taskClass);
     }
     return this.unclaimed.length < unclaimed.length;

@@ -6,8 +6,8 @@ import type { AllocatorState } from '../../state.js';
 import { mayClaim } from '../claims/choice.js';
 import { addClaim, claimOf, endClaim, newClaim, setParts, updateKept } from '../claims/claims.js';
 import { amountsOn } from '../cluster/quotas.js';
-import { takeFrom } from '../cluster/rows.js';
-import type { SchedulerCache, Claim, Entry, TaskClass, ClaimGroup, Placement, Row } from '../model.js';
+import { takeFrom } from '../cluster/hosts.js';
+import type { SchedulerCache, Claim, Entry, TaskClass, ClaimGroup, Placement, Host } from '../model.js';
 import { isOverdue, outranks } from '../order.js';
 import { leaveClass, setLeft } from '../requests/task-classes.js';
 import { Competitors } from './competitors.js';
@@ -46,7 +46,7 @@ function combined(a: ScanEnd, b: ScanEnd): ScanEnd {
 }
 
 export class Scan {
-  private readonly opened: Set<Row>;
+  private readonly opened: Set<Host>;
   private readonly competitors: Competitors;
   private readonly search: AgentSearch;
   private readonly passed: PassedOver;
@@ -64,7 +64,7 @@ export class Scan {
   }
 
   /** Runs the scan. No task starts on the `closed` agents. */
-  run(closed: readonly Row[]): ScanResult {
+  run(closed: readonly Host[]): ScanResult {
     const { state, cache, search, opened } = this;
     cache.scan++;
     cache.opened = new Set();
@@ -81,7 +81,7 @@ export class Scan {
     // scan skipped some classes, they were not tried on those agents, so keep the agents in the set for the next scan.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
-      for (const row of cache.opened) opened.add(row);
+      for (const host of cache.opened) opened.add(host);
       cache.opened = opened;
     }
     for (const taskClass of cache.classes.values())
@@ -159,26 +159,26 @@ export class Scan {
    */
   private occupy(entry: Entry, placement: Placement): ScanEnd {
     const { state, cache, search } = this;
-    const { row, tasks } = placement;
+    const { host, tasks } = placement;
     const taskClass = entry.taskClass!;
     const quota = cache.quotas.get(taskClass.quotaRole) ?? null;
 
     const amounts = amountsFor(cache, taskClass, placement, state.clockMs);
-    takeFrom(cache, row, { endMs: state.clockMs + taskClass.durationMs, isEstimate: false, amounts, quota });
-    taskClass.running?.set(row.agent.id, (taskClass.running.get(row.agent.id) ?? 0) + tasks);
+    takeFrom(cache, host, { endMs: state.clockMs + taskClass.durationMs, isEstimate: false, amounts, quota });
+    taskClass.running?.set(host.agent.id, (taskClass.running.get(host.agent.id) ?? 0) + tasks);
     this.starts.add(entry, placement, amounts);
 
-    this.usePlace(entry, row);
-    if (row.parts.length > 0) updateKept(cache, row);
+    this.usePlace(entry, host);
+    if (host.parts.length > 0) updateKept(cache, host);
 
     // A service or a task of a higher tier may take a special resource, such as a GPU, from a waiting request's claim.
     // If the claim must then wait indefinitely for another GPU, it stops keeping the agent's cpus and memory free.
     // Close the agent for this scan, so that the next scan hands out those cpus and memory in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
-    const affectsClaim = row.parts.some(
+    const affectsClaim = host.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
     );
-    if (affectsClaim && takesSpecial) search.close([row]);
+    if (affectsClaim && takesSpecial) search.close([host]);
 
     return affectsClaim ? 'reopened' : 'complete';
   }
@@ -188,12 +188,12 @@ export class Scan {
    * request gets an offer on the agent: the offer now holds the resources, so they need no claim. The request's places
    * on other agents stay claimed until the launch.
    */
-  private usePlace({ places }: Entry, row: Row): void {
-    const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
+  private usePlace({ places }: Entry, host: Host): void {
+    const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.host === host);
     if (used === undefined) return;
 
     const { claim } = used;
-    const rest = claim.parts.map((part) => ({ row: part.row, tasks: part.tasks - Number(part === used) }));
+    const rest = claim.parts.map((part) => ({ host: part.host, tasks: part.tasks - Number(part === used) }));
     setParts(
       this.cache,
       claim,
@@ -213,7 +213,7 @@ export class Scan {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }
 
-    this.search.close(parts.map(({ row }) => row));
+    this.search.close(parts.map(({ host }) => host));
     endClaim(this.cache, claim);
   }
 

@@ -6,9 +6,9 @@ import { familyOrder } from '../cluster/families.js';
 import { groupOf, candidateGroups, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
-import { poolsFor, sumOfPools } from '../cluster/pools.js';
+import { sectionsFor, sumOfSections } from '../cluster/sections.js';
 import { isShortOf, quotaLeftNow, smallestFirst } from '../cluster/quotas.js';
-import type { SchedulerCache, TaskClass, Placement, Row } from '../model.js';
+import type { SchedulerCache, TaskClass, Placement, Host } from '../model.js';
 import { Candidates } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
@@ -17,7 +17,7 @@ const NOWHERE: readonly Placement[] = [];
  * Selects the cheaper way to put the agents with newly freed resources in order. If they are less than this fraction of
  * all agents, they are sorted. Otherwise they are picked from the list of all agents, which is already sorted.
  */
-const FEW_ROWS = 0.1;
+const FEW_HOSTS = 0.1;
 
 /**
  * Searches for agents during one scan of the queue. No resources become free during a scan, so if a task does not fit
@@ -28,18 +28,18 @@ export class AgentSearch {
   starts = 0;
   /** The task classes that may have been held back by quota in this scan. */
   readonly limited = new Set<TaskClass>();
-  private readonly closed = new Set<Row>();
+  private readonly closed = new Set<Host>();
   private readonly opened: Candidates;
   private readonly withFree = new Map<number, Candidates>();
 
   constructor(
     private readonly cache: SchedulerCache,
     private readonly nowMs: number,
-    opened: ReadonlySet<Row>,
+    opened: ReadonlySet<Host>,
   ) {
-    const isFew = opened.size < FEW_ROWS * cache.rows.length;
-    const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : cache.rows;
-    this.opened = Candidates.among(cache.names.length, rows, (row) => opened.has(row));
+    const isFew = opened.size < FEW_HOSTS * cache.hosts.length;
+    const hosts = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : cache.hosts;
+    this.opened = Candidates.among(cache.names.length, hosts, (host) => opened.has(host));
   }
 
   /**
@@ -47,36 +47,36 @@ export class AgentSearch {
    * middle of a scan. The scan is already past the front of the queue, so it would give the agents to requests further
    * back.
    */
-  close(rows: readonly Row[]): void {
-    for (const row of rows) {
-      this.closed.add(row);
-      if (this.cache.rowOf.get(row.agent.index) === row) this.cache.opened.add(row);
+  close(hosts: readonly Host[]): void {
+    for (const host of hosts) {
+      this.closed.add(host);
+      if (this.cache.hostOf.get(host.agent.index) === host) this.cache.opened.add(host);
     }
   }
 
-  private tasksOn(taskClass: TaskClass, row: Row, quotaLeft: readonly number[] | null): number {
-    const tasks = tasksNow(this.cache, taskClass, row, this.nowMs, quotaLeft);
-    return tasks > 0 && this.closed.has(row) ? 0 : tasks;
+  private tasksOn(taskClass: TaskClass, host: Host, quotaLeft: readonly number[] | null): number {
+    const tasks = tasksNow(this.cache, taskClass, host, this.nowMs, quotaLeft);
+    return tasks > 0 && this.closed.has(host) ? 0 : tasks;
   }
 
   /**
    * The agents that have a free amount of the task class's bottleneck resource. The bottleneck is the resource that
    * would run out first if the cluster were filled with these tasks.
    */
-  rowsFor(taskClass: TaskClass): readonly Row[] {
-    return this.allFor(taskClass).rows;
+  hostsFor(taskClass: TaskClass): readonly Host[] {
+    return this.allFor(taskClass).hosts;
   }
 
   private allFor({ kinds, least }: TaskClass): Candidates {
-    const { rows, names, free } = this.cache;
+    const { hosts, names, free } = this.cache;
     const tasksOf = (i: number): number => (least[i] === 0 ? Infinity : free[kinds![i]!]! / least[i]!);
     let scarcest = 0;
     for (let i = 1; i < least.length; i++) if (tasksOf(i) < tasksOf(scarcest)) scarcest = i;
 
     const kind = kinds![scarcest]!;
     if (!this.withFree.has(kind)) {
-      const hasSome = (row: Row): boolean => sumOfPools(row.free, kind, names.length) > 0;
-      this.withFree.set(kind, Candidates.among(names.length, rows, hasSome));
+      const hasSome = (host: Host): boolean => sumOfSections(host.free, kind, names.length) > 0;
+      this.withFree.set(kind, Candidates.among(names.length, hosts, hasSome));
     }
     return this.withFree.get(kind)!;
   }
@@ -91,40 +91,42 @@ export class AgentSearch {
     // quota freed on one agent can be used on any other.
     const isShort = isShortOf(cache, quotaLeft, taskClass);
     if (isShort || (quotaLeft !== null && taskClass.layout !== null)) this.limited.add(taskClass);
-    if (isShort && cache.reservedRows === 0) return NOWHERE;
+    if (isShort && cache.reservedHosts === 0) return NOWHERE;
 
     const first = this.firstFit(taskClass, quotaLeft);
     if (first === null) return NOWHERE;
     if (taskClass.gangSize === 1)
-      return [{ row: taskClass.isService ? this.bestSpread(taskClass, first, quotaLeft) : first, tasks: 1 }];
+      return [{ host: taskClass.isService ? this.bestSpread(taskClass, first, quotaLeft) : first, tasks: 1 }];
 
     const placements =
       taskClass.layout === null ? this.placeGang(taskClass, quotaLeft) : this.packGang(taskClass, quotaLeft);
 
     // Nothing becomes free in this scan, so a gang that does not fit is not tried again.
-    if (placements.length === 0) taskClass.search!.at = taskClass.search!.rows.length;
+    if (placements.length === 0) taskClass.search!.at = taskClass.search!.hosts.length;
     return placements;
   }
 
-  private firstFit(taskClass: TaskClass, quotaLeft: readonly number[] | null): Row | null {
+  private firstFit(taskClass: TaskClass, quotaLeft: readonly number[] | null): Host | null {
     const { cache } = this;
     const candidates = taskClass.needsFullSearch ? this.allFor(taskClass) : this.opened;
     if (!candidates.mayFit(taskClass)) return null;
 
     const isNew = taskClass.search?.scan !== cache.scan;
     if (isNew) {
-      const needsOneRow = taskClass.gangSize === 1 && !taskClass.isService && cache.reservedRows === 0;
-      const own = needsOneRow ? candidates.inFamilyOrder(familyOrder(cache, taskClass)).withEnoughFor(taskClass) : null;
-      const rows = own?.known ?? this.inOrder(taskClass, candidates);
-      taskClass.search = { scan: cache.scan, rows, at: 0, extend: () => own?.extend() ?? false };
+      const needsOneHost = taskClass.gangSize === 1 && !taskClass.isService && cache.reservedHosts === 0;
+      const own = needsOneHost
+        ? candidates.inFamilyOrder(familyOrder(cache, taskClass)).withEnoughFor(taskClass)
+        : null;
+      const hosts = own?.known ?? this.inOrder(taskClass, candidates);
+      taskClass.search = { scan: cache.scan, hosts, at: 0, extend: () => own?.extend() ?? false };
     }
 
     const search = taskClass.search!;
-    const hasNext = (): boolean => search.at < search.rows.length || search.extend();
+    const hasNext = (): boolean => search.at < search.hosts.length || search.extend();
     const from = search.at;
     for (; hasNext(); search.at++) {
-      const row = search.rows[search.at]!;
-      if (this.tasksOn(taskClass, row, quotaLeft) > 0) return row;
+      const host = search.hosts[search.at]!;
+      if (this.tasksOn(taskClass, host, quotaLeft) > 0) return host;
     }
 
     if (isNew || search.at > from) candidates.tighten(this.starts);
@@ -135,31 +137,31 @@ export class AgentSearch {
    * All candidates, in the order in which the tasks try them. Agents with reservations for the class's role come first,
    * since other roles cannot use those resources.
    */
-  private inOrder(taskClass: TaskClass, candidates: Candidates): readonly Row[] {
-    const { rows } = candidates.inFamilyOrder(familyOrder(this.cache, taskClass));
-    if (this.cache.reservedRows === 0) return rows;
+  private inOrder(taskClass: TaskClass, candidates: Candidates): readonly Host[] {
+    const { hosts } = candidates.inFamilyOrder(familyOrder(this.cache, taskClass));
+    if (this.cache.reservedHosts === 0) return hosts;
 
-    const isReserved = (row: Row): boolean => poolsFor(this.cache, taskClass, row).length > 1;
-    return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
+    const isReserved = (host: Host): boolean => sectionsFor(this.cache, taskClass, host).length > 1;
+    return [...hosts.filter(isReserved), ...hosts.filter((host) => !isReserved(host))];
   }
 
   /**
    * Chooses the agent with the fewest instances of the service. In a tie, it prefers an agent on which resources are
    * kept for the service's restart.
    */
-  private bestSpread(taskClass: TaskClass, first: Row, quotaLeft: readonly number[] | null): Row {
-    const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaLeft) > 0;
+  private bestSpread(taskClass: TaskClass, first: Host, quotaLeft: readonly number[] | null): Host {
+    const fits = (host: Host): boolean => this.tasksOn(taskClass, host, quotaLeft) > 0;
 
     const places = taskClass.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
-    let best = places.find(({ row }) => fits(row))?.row ?? first;
+    let best = places.find(({ host }) => fits(host))?.host ?? first;
     let least = spreadScore(taskClass, best);
 
-    const { rows, at } = taskClass.search!;
-    for (let i = at; i < rows.length && least > 0; i++) {
-      const score = spreadScore(taskClass, rows[i]!);
-      if (score >= least || !fits(rows[i]!)) continue;
+    const { hosts, at } = taskClass.search!;
+    for (let i = at; i < hosts.length && least > 0; i++) {
+      const score = spreadScore(taskClass, hosts[i]!);
+      if (score >= least || !fits(hosts[i]!)) continue;
 
-      best = rows[i]!;
+      best = hosts[i]!;
       least = score;
     }
     return best;
@@ -173,10 +175,10 @@ export class AgentSearch {
     const { cache, nowMs } = this;
     const groups = new Map<string, { left: number; placements: Placement[]; quotaLeft: number[] | null }>();
 
-    for (const row of this.inOrder(taskClass, this.allFor(taskClass))) {
-      if (this.tasksOn(taskClass, row, quotaLeft) === 0) continue;
+    for (const host of this.inOrder(taskClass, this.allFor(taskClass))) {
+      if (this.tasksOn(taskClass, host, quotaLeft) === 0) continue;
 
-      const name = groupOf(taskClass, row);
+      const name = groupOf(taskClass, host);
       const group = groups.get(name) ?? {
         left: taskClass.gangSize,
         placements: [],
@@ -184,14 +186,14 @@ export class AgentSearch {
       };
       groups.set(name, group);
 
-      const tasks = Math.min(group.left, this.tasksOn(taskClass, row, group.quotaLeft));
+      const tasks = Math.min(group.left, this.tasksOn(taskClass, host, group.quotaLeft));
       if (tasks === 0) continue;
 
-      group.placements.push({ row, tasks });
+      group.placements.push({ host, tasks });
       group.left -= tasks;
       if (group.left === 0) return group.placements;
 
-      const taken = group.quotaLeft === null ? [] : amountsFor(cache, taskClass, { row, tasks }, nowMs);
+      const taken = group.quotaLeft === null ? [] : amountsFor(cache, taskClass, { host, tasks }, nowMs);
       group.quotaLeft = group.quotaLeft?.map((left, i) => left - taken[taskClass.kinds![i]!]!) ?? null;
     }
     return NOWHERE;
@@ -204,7 +206,7 @@ export class AgentSearch {
    */
   private packGang(taskClass: TaskClass, quotaLeft: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;
-    const tasksOn = (row: Row): number => this.tasksOn(taskClass, row, quotaLeft);
+    const tasksOn = (host: Host): number => this.tasksOn(taskClass, host, quotaLeft);
     const fitsQuota = (placements: readonly Placement[]): boolean => {
       const taken = placements.map((placement) => amountsFor(cache, taskClass, placement, nowMs));
       return taskClass.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaLeft![at]!);
@@ -224,22 +226,22 @@ export class AgentSearch {
 
 /**
  * Decides how much the tasks take from the agent's reservations, and how much from its unreserved resources.
- * Reservations are used first. The result is indexed like `Row.free`. REQUIRES: the tasks fit.
+ * Reservations are used first. The result is indexed like `Host.free`. REQUIRES: the tasks fit.
  */
 export function amountsFor(
   cache: SchedulerCache,
   taskClass: TaskClass,
-  { row, tasks }: Placement,
+  { host, tasks }: Placement,
   nowMs: number,
 ): number[] {
-  const taken = row.free.map(() => 0);
-  const pools = poolsFor(cache, taskClass, row);
+  const taken = host.free.map(() => 0);
+  const sections = sectionsFor(cache, taskClass, host);
 
   taskClass.kinds!.forEach((kind, i) => {
-    let missing = needOn(cache, taskClass, row, i, tasks);
-    for (const pool of pools) {
-      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, taskClass, nowMs));
-      missing -= taken[pool + kind]!;
+    let missing = needOn(cache, taskClass, host, i, tasks);
+    for (const section of sections) {
+      taken[section + kind] = Math.min(missing, usableAt(host, section + kind, taskClass, nowMs));
+      missing -= taken[section + kind]!;
     }
   });
   return taken;

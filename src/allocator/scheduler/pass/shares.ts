@@ -9,7 +9,7 @@ import type { AllocatorState } from '../../state.js';
 import type { SchedulerCache, Entry, UserQueue } from '../model.js';
 import { countedPart } from './open-offers.js';
 
-let nodeRow = new Float64Array(0);
+let nodeValues = new Float64Array(0);
 
 /**
  * Reads the fair-share state of a role or framework from the allocation engine, as
@@ -19,15 +19,15 @@ function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   program.flush();
 
   const { engine } = program;
-  if (nodeRow.length !== 2 + engine.kinds) nodeRow = new Float64Array(2 + engine.kinds);
-  engine.readNode(node.id, nodeRow);
-  return nodeRow;
+  if (nodeValues.length !== 2 + engine.kinds) nodeValues = new Float64Array(2 + engine.kinds);
+  engine.readNode(node.id, nodeValues);
+  return nodeValues;
 }
 
 /** The resources that a role or client holds: the resources of its tasks plus its unanswered offers. */
 export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
-  const row = readNode(state, node);
-  return new Map(state.encoding.kindNames().map((name, kind) => [name, row[2 + kind]!]));
+  const host = readNode(state, node);
+  return new Map(state.encoding.kindNames().map((name, kind) => [name, host[2 + kind]!]));
 }
 
 /**

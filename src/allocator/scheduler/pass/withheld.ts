@@ -6,9 +6,9 @@ import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import type { AllocatorState } from '../../state.js';
-import { keyOf, lastOf, plannedAmounts } from '../cluster/pools.js';
+import { keyOf, lastOf, plannedAmounts } from '../cluster/sections.js';
 import { headroomOf } from '../cluster/quotas.js';
-import type { SchedulerCache, ClaimPart, Row } from '../model.js';
+import type { SchedulerCache, ClaimPart, Host } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
@@ -22,10 +22,10 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const surplus = headroom.map((amount, kind) => (amount === 0 ? Infinity : Math.max(0, free[kind]! - amount)));
 
   const hasGuarantees = [...cache.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
-  const rows = hasGuarantees
-    ? cache.rows.filter((row) => row.parts.length > 0 || staleWithheld.has(row))
+  const hosts = hasGuarantees
+    ? cache.hosts.filter((host) => host.parts.length > 0 || staleWithheld.has(host))
     : staleWithheld;
-  for (const row of rows) setWithheld(state, row.agent, keptBy(cache, row, row.parts, surplus));
+  for (const host of hosts) setWithheld(state, host.agent, keptBy(cache, host, host.parts, surplus));
   staleWithheld.clear();
 }
 
@@ -37,19 +37,19 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
  */
 export function keptBy(
   { names }: SchedulerCache,
-  { pools, agent }: Row,
+  { sections, agent }: Host,
   parts: readonly ClaimPart[],
   surplus = names.map(() => Infinity),
 ): Resources {
   if (parts.length === 0) return Resources.EMPTY;
 
   const amounts = new Map<string, number>();
-  pools.forEach((pool, position) => {
+  sections.forEach((section, position) => {
     names.forEach((name, kind) => {
       const kept = parts.reduce((sum, part) => sum + part.kept[position * names.length + kind]!, 0);
       const taken = position === 0 ? Math.min(kept, surplus[kind]!) : kept;
       if (position === 0) surplus[kind]! -= taken;
-      if (taken > 0) amounts.set(keyOf(pool, name), taken);
+      if (taken > 0) amounts.set(keyOf(section, name), taken);
     });
   });
 

@@ -48,7 +48,9 @@ export function setCondition(state: AllocatorState, agentId: string, condition: 
 
 /** Whether the first request of the class would fit once all batch work has ended, on agents that it may use now. */
 export function couldRun(cache: SchedulerCache, taskClass: TaskClass): boolean {
-  return isEnough(taskClass, cache.rows, (row) => (awaitsPing(taskClass, row) ? 0 : capacityOn(cache, taskClass, row)));
+  return isEnough(taskClass, cache.hosts, (host) =>
+    awaitsPing(taskClass, host) ? 0 : capacityOn(cache, taskClass, host),
+  );
 }
 
 /** The agents with a nearly full disk to which a request is bound, or on which its instances are to restart. */

@@ -8,13 +8,13 @@ import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
 import { awaitsPing, hasCapacity } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
-import type { SchedulerCache, Entry, Estimate, TaskClass, Placement, Row, UserQueue } from '../model.js';
+import type { SchedulerCache, Entry, Estimate, TaskClass, Placement, Host, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
 import { shareOfStart } from '../pass/shares.js';
 import { FairQueue } from '../pass/fair-queue.js';
 
 /** The work limit of a simulation, in agents examined. Any requests that are left at that point get no estimate. */
-const MOST_ROWS = 100_000;
+const MOST_HOSTS = 100_000;
 /** The maximum number of placement attempts in one simulation, summed over all requests. */
 const MAX_ATTEMPTS = 1000;
 
@@ -23,18 +23,18 @@ const TASKS_PER_ATTEMPT = 64;
 
 /** A copy of the cached agents, on which the future placement of waiting tasks is simulated. */
 export class Forecast {
-  private readonly rows: Row[];
-  private readonly positions = new Map<Row, number>();
-  private readonly booked = new Set<Row>();
+  private readonly hosts: Host[];
+  private readonly positions = new Map<Host, number>();
+  private readonly booked = new Set<Host>();
 
   /** `more` adds hypothetical agents, for what-if questions. */
   constructor(
     private readonly cache: SchedulerCache,
     private readonly nowMs: number,
-    more: readonly Row[] = [],
+    more: readonly Host[] = [],
   ) {
-    this.rows = [...cache.rows, ...more];
-    more.forEach((row, at) => this.positions.set(row, cache.rows.length + at));
+    this.hosts = [...cache.hosts, ...more];
+    more.forEach((host, at) => this.positions.set(host, cache.hosts.length + at));
   }
 
   /**
@@ -46,9 +46,9 @@ export class Forecast {
     taskClass: TaskClass,
     count: number,
   ): (Estimate & { readonly booked: readonly Placement[] }) | null {
-    const { cache, nowMs, rows } = this;
-    const isAllowed = (row: Row): boolean => !awaitsPing(taskClass, row);
-    const search = { taskClass, nowMs, rows, count, usesEstimates: true, isAllowed, isPreferred: () => true };
+    const { cache, nowMs, hosts } = this;
+    const isAllowed = (host: Host): boolean => !awaitsPing(taskClass, host);
+    const search = { taskClass, nowMs, hosts, count, usesEstimates: true, isAllowed, isPreferred: () => true };
     const earliestMs = Math.max(nowMs, quotaStartMs(cache, taskClass, claimsOnQuota(cache, entry), nowMs - LATE_MS));
     const slots = soonestSlots(cache, search).filter(({ startMs }) => taskClass.gangSize > 1 || startMs < Infinity);
     const startMs = Math.max(earliestMs, (taskClass.gangSize > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);
@@ -58,7 +58,7 @@ export class Forecast {
       slots.filter((slot) => slot.startMs <= startMs),
       count,
     );
-    const isAfterOthers = first.some(({ row }) => this.booked.has(row));
+    const isAfterOthers = first.some(({ host }) => this.booked.has(host));
     const tasks = first.reduce((sum, one) => sum + one.tasks, 0);
 
     // Mark the resources as used in the simulation. A gang's tasks all start at `startMs` (first loop). Independent
@@ -67,30 +67,30 @@ export class Forecast {
     for (const placement of booked) this.book(taskClass, placement, startMs);
 
     let left = taskClass.gangSize > 1 ? 0 : count;
-    for (const { row, tasks: capacity, startMs: freeMs } of left === 0 ? [] : slots) {
-      booked.push({ row, tasks: Math.min(capacity, left) });
+    for (const { host, tasks: capacity, startMs: freeMs } of left === 0 ? [] : slots) {
+      booked.push({ host, tasks: Math.min(capacity, left) });
       this.book(taskClass, booked.at(-1)!, Math.max(startMs, freeMs));
       left -= Math.min(capacity, left);
     }
-    return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
+    return { startMs, tasks, hosts: first.map(({ host }) => host), isAfterOthers, booked };
   }
 
   /**
    * Marks the tasks' resources as used in the simulation. They count as used from now on, even if the tasks start
    * later, so that no later request is placed ahead of these tasks.
    */
-  book(taskClass: TaskClass, { row, tasks }: Placement, startMs: number): void {
-    const position = this.positions.get(row) ?? row.rank;
-    const before = this.rows[position]!;
+  book(taskClass: TaskClass, { host, tasks }: Placement, startMs: number): void {
+    const position = this.positions.get(host) ?? host.rank;
+    const before = this.hosts[position]!;
     const amounts = before.free.map(() => 0);
-    taskClass.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.cache, taskClass, row, at, tasks)));
+    taskClass.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.cache, taskClass, host, at, tasks)));
 
     const endMs = startMs + taskClass.durationMs;
     const ends = endMs === Infinity ? before.ends : [...before.ends, { endMs, isEstimate: true, amounts, quota: null }];
     const after = { ...before, free: before.free.map((free, at) => free - amounts[at]!), ends };
     after.ends = ends.toSorted((a, b) => a.endMs - b.endMs);
 
-    this.rows[position] = after;
+    this.hosts[position] = after;
     this.positions.set(after, position);
     this.booked.add(after);
   }
@@ -105,8 +105,8 @@ export class Forecast {
   }
 }
 
-function maxAttempts({ rows }: SchedulerCache): number {
-  return Math.min(MAX_ATTEMPTS, Math.ceil(MOST_ROWS / Math.max(1, rows.length)));
+function maxAttempts({ hosts }: SchedulerCache): number {
+  return Math.min(MAX_ATTEMPTS, Math.ceil(MOST_HOSTS / Math.max(1, hosts.length)));
 }
 
 /** Whether the request is too far back in its user's queue to get an estimate within the work limit. */
@@ -181,7 +181,7 @@ export function bookInOrder(
 export function estimatesOf(state: AllocatorState, cache: SchedulerCache): ReadonlyMap<number, Estimate> {
   const { clockMs, settings } = state;
   const known = cache.estimates;
-  const isCheap = cache.rows.length * cache.entries.size <= MAX_ATTEMPTS;
+  const isCheap = cache.hosts.length * cache.entries.size <= MAX_ATTEMPTS;
   const isRecent = known !== null && !isCheap && clockMs - known.atMs < settings.allocationIntervalMs;
   if (known !== null && (known.scan === cache.scan || isRecent)) return known.starts;
 

@@ -18,9 +18,9 @@ import {
 } from '../cluster/filters.js';
 import { freeGpusOfModel, gpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
-import { poolsFor, sumOf } from '../cluster/pools.js';
+import { sectionsFor, sumOf } from '../cluster/sections.js';
 import { claimsOnQuota, exceedsLimit, isShortOf, quotaLeftNow, quotaLeftOf } from '../cluster/quotas.js';
-import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Host } from '../model.js';
 import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
 import { entryOf, startsBefore } from './view.js';
@@ -98,38 +98,38 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const { clockMs } = state;
   const cache = state.scheduler.cache!;
   const taskClass = entry.taskClass!;
-  const { rows } = cache;
+  const { hosts } = cache;
   const { maxPerAgent } = taskClass;
 
-  const suitable = (row: Row): boolean => taskClass.kinds !== null && suits(taskClass, row);
-  const withPorts = (row: Row): boolean => suitable(row) && hasPorts(taskClass, row);
-  const withModel = (row: Row): boolean =>
-    withPorts(row) &&
-    (!usesSomeGpus(taskClass, row) || tasksWithGpus(cache, taskClass, gpusOfModel(taskClass, row)) > 0);
-  const possible = (row: Row): boolean =>
-    withModel(row) && (taskClass.layout === null || !isAboveLimit(cache, taskClass, row));
+  const suitable = (host: Host): boolean => taskClass.kinds !== null && suits(taskClass, host);
+  const withPorts = (host: Host): boolean => suitable(host) && hasPorts(taskClass, host);
+  const withModel = (host: Host): boolean =>
+    withPorts(host) &&
+    (!usesSomeGpus(taskClass, host) || tasksWithGpus(cache, taskClass, gpusOfModel(taskClass, host)) > 0);
+  const possible = (host: Host): boolean =>
+    withModel(host) && (taskClass.layout === null || !isAboveLimit(cache, taskClass, host));
   const leastAt = (at: number): number => taskClass.least[at]!;
 
   // Find out why the request does not use the agents that have enough free resources. Each agent is listed only under
   // the first reason that applies.
-  let rest = rows.filter((row) => hasFree(cache, taskClass, row, leastAt) && possible(row));
-  const take = (applies: (id: string, row: Row) => boolean): string[] => {
-    const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
-    rest = rest.filter((row) => !taken.has(row));
+  let rest = hosts.filter((host) => hasFree(cache, taskClass, host, leastAt) && possible(host));
+  const take = (applies: (id: string, host: Host) => boolean): string[] => {
+    const taken = new Set(rest.filter((host) => applies(host.agent.id, host)));
+    rest = rest.filter((host) => !taken.has(host));
     return [...taken].map(({ agent }) => agent.id);
   };
   const silent = take((id) => taskClass.silent.has(id));
   const avoided = take((id) => !taskClass.isService && taskClass.avoided.has(id));
-  const partlyUsed = take((_, row) => !hasFree(cache, taskClass, row, (at) => needOn(cache, taskClass, row, at, 1)));
-  const otherGpus = take((_, row) => {
+  const partlyUsed = take((_, host) => !hasFree(cache, taskClass, host, (at) => needOn(cache, taskClass, host, at, 1)));
+  const otherGpus = take((_, host) => {
     return (
-      usesSomeGpus(taskClass, row) && tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, row)) === 0
+      usesSomeGpus(taskClass, host) && tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, host)) === 0
     );
   });
-  const takenPorts = take((_, row) => !hasFreePorts(taskClass, row));
+  const takenPorts = take((_, host) => !hasFreePorts(taskClass, host));
   const unusable = take((id) => taskClass.excluded.has(id));
   const atMaximum = take((id) => (taskClass.running?.get(id) ?? 0) >= maxPerAgent);
-  const inMaintenance = take((_, row) => afterMaintenance(taskClass, row, clockMs) > clockMs);
+  const inMaintenance = take((_, host) => afterMaintenance(taskClass, host, clockMs) > clockMs);
 
   const isCapped = [...(taskClass.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
   const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
@@ -147,9 +147,9 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
-    exceedsLimit: (hasQuota && exceedsLimit(cache, taskClass)) || (!rows.some(possible) && rows.some(withModel)),
-    lacksPorts: !rows.some(withPorts) && rows.some(suitable),
-    lacksModel: !rows.some(withModel) && rows.some(withPorts),
+    exceedsLimit: (hasQuota && exceedsLimit(cache, taskClass)) || (!hosts.some(possible) && hosts.some(withModel)),
+    lacksPorts: !hosts.some(withPorts) && hosts.some(suitable),
+    lacksModel: !hosts.some(withModel) && hosts.some(withPorts),
     lacksQuota,
     quotaHeldFor: quotaClaim === undefined ? null : nameOf(quotaClaim.owner),
     lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),
@@ -172,15 +172,15 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
     }),
     couldBorrow: lender !== undefined && !taskClass.isService,
-    blocked: claimed.filter((part) => isBlocked(cache, part)).map(({ row }) => row.agent.id),
-    held: ownClaims.flatMap(({ parts }) => parts.map(({ row }) => row.agent.id)),
+    blocked: claimed.filter((part) => isBlocked(cache, part)).map(({ host }) => host.agent.id),
+    held: ownClaims.flatMap(({ parts }) => parts.map(({ host }) => host.agent.id)),
     before: countBefore(state, cache, entry),
   };
 }
 
-function hasFree(cache: SchedulerCache, taskClass: TaskClass, row: Row, needAt: (at: number) => number): boolean {
-  const pools = poolsFor(cache, taskClass, row);
-  return taskClass.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= needAt(at)) ?? false;
+function hasFree(cache: SchedulerCache, taskClass: TaskClass, host: Host, needAt: (at: number) => number): boolean {
+  const sections = sectionsFor(cache, taskClass, host);
+  return taskClass.kinds?.every((kind, at) => sumOf(host.free, sections, kind) >= needAt(at)) ?? false;
 }
 
 function nameOf({ client, record }: Entry): RequestName {
@@ -193,8 +193,9 @@ const SAMPLED_AGENTS = 8;
 function countBefore(state: AllocatorState, cache: SchedulerCache, entry: Entry): QueueExplanation['before'] {
   const taskClass = entry.taskClass!;
   const own = taskClass.claimGroup.queue;
-  const rows: Row[] = [];
-  for (const row of cache.rows) if (capacityOn(cache, taskClass, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
+  const hosts: Host[] = [];
+  for (const host of cache.hosts)
+    if (capacityOn(cache, taskClass, host) > 0 && hosts.push(host) === SAMPLED_AGENTS) break;
 
   const jobOf = ({ record }: Entry): string => jobOfRequest(record.id ?? '');
   const counts = { higher: 0, own: 0, otherUsers: 0 };
@@ -207,7 +208,7 @@ function countBefore(state: AllocatorState, cache: SchedulerCache, entry: Entry)
 
     const jobs = new Set<string>();
     for (const other of queue.classes) {
-      if (!rows.some((row) => competes(cache, other, taskClass, row))) continue;
+      if (!hosts.some((host) => competes(cache, other, taskClass, host))) continue;
       for (const one of other.entries) if (queue !== own || startsBefore(one, entry)) jobs.add(jobOf(one));
     }
     if (queue.client === entry.client) jobs.delete(jobOf(entry));

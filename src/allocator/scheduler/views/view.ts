@@ -44,8 +44,8 @@ export function startsBefore(a: Entry, b: Entry): boolean {
 }
 
 /** Whether all these agents are still active. One may have been lost or deactivated since the last pass. */
-function isUsable(state: AllocatorState, { rows }: Pick<Estimate, 'rows'>): boolean {
-  return rows.every(({ agent }) => state.agents.get(agent.id) === agent && isOfferable(state, agent));
+function isUsable(state: AllocatorState, { hosts }: Pick<Estimate, 'hosts'>): boolean {
+  return hosts.every(({ agent }) => state.agents.get(agent.id) === agent && isOfferable(state, agent));
 }
 
 /** The start time and agents of a request's claim; null if it has no claim, or the time is unknown. */
@@ -60,7 +60,7 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
     // missed, so report the time only as an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
     tasks: entry.shape.gangSize,
-    rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
+    hosts: claim.parts.map(({ host }) => host).sort((a, b) => a.rank - b.rank),
     isAfterOthers: false,
   };
   return isUsable(state, start) ? start : null;
@@ -108,7 +108,7 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
  */
 export function heldForPlans({ scheduler }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
   return (client, { index }) => {
-    const hasClaims = (scheduler.cache?.rowOf.get(index)?.parts.length ?? 0) > 0;
+    const hasClaims = (scheduler.cache?.hostOf.get(index)?.parts.length ?? 0) > 0;
     return scheduler.withheld.has(index) || (hasClaims && scheduler.clients.has(client));
   };
 }

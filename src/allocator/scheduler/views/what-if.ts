@@ -9,7 +9,7 @@ import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { isEnough, suits, tasksNow, tasksOnEmpty } from '../cluster/filters.js';
 import { exceedsLimit, isShortOf, quotaLeftNow } from '../cluster/quotas.js';
-import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Host } from '../model.js';
 import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
 import { isQueued } from '../requests/records.js';
@@ -72,12 +72,12 @@ function subjectOf(state: AllocatorState, client: Client, id: string | undefined
 
 /** Whether an idle cluster could run the class's first request. */
 export function isFeasible(cache: SchedulerCache, taskClass: TaskClass): boolean {
-  if (exceedsLimit(cache, taskClass) && cache.reservedRows === 0) return false;
+  if (exceedsLimit(cache, taskClass) && cache.reservedHosts === 0) return false;
 
-  const tasksOn = (row: Row): number => Math.min(taskClass.maxPerAgent, tasksOnEmpty(cache, taskClass, row, false));
+  const tasksOn = (host: Host): number => Math.min(taskClass.maxPerAgent, tasksOnEmpty(cache, taskClass, host, false));
   return (
     taskClass.hasCapacity === true ||
-    isEnough(taskClass, cache.rows, (row) => (suits(taskClass, row) ? tasksOn(row) : 0))
+    isEnough(taskClass, cache.hosts, (host) => (suits(taskClass, host) ? tasksOn(host) : 0))
   );
 }
 
@@ -140,13 +140,13 @@ export function* explainPlan(
  */
 function gapsFor(cache: SchedulerCache, taskClass: TaskClass, nowMs: number): number[] {
   const gaps = new Set<number>();
-  for (const row of cache.rows) {
-    if (row.parts.length === 0 && row.maintenance === null) continue;
+  for (const host of cache.hosts) {
+    if (host.parts.length === 0 && host.maintenance === null) continue;
 
-    const endsMs = [...row.parts.map(({ claim }) => claim.fromMs), (row.maintenance?.startMs ?? Infinity) - 1];
+    const endsMs = [...host.parts.map(({ claim }) => claim.fromMs), (host.maintenance?.startMs ?? Infinity) - 1];
     for (const durationMs of endsMs.map((endMs) => roundDown(endMs - nowMs))) {
       const isShorter = durationMs > 0 && durationMs < taskClass.durationMs;
-      if (isShorter && taskClass.kinds !== null && tasksNow(cache, { ...taskClass, durationMs }, row, nowMs, null) > 0)
+      if (isShorter && taskClass.kinds !== null && tasksNow(cache, { ...taskClass, durationMs }, host, nowMs, null) > 0)
         gaps.add(durationMs);
     }
   }
@@ -176,7 +176,9 @@ function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
 function startWithDuration(durationMs: number, { state: { clockMs }, cache, entry, taskClass }: Trial): number {
   const shorter = { ...taskClass, durationMs };
   const quotaLeft = quotaLeftNow(cache, entry, shorter, clockMs);
-  return isEnough(shorter, cache.rows, (row) => tasksNow(cache, shorter, row, clockMs, quotaLeft)) ? clockMs : Infinity;
+  return isEnough(shorter, cache.hosts, (host) => tasksNow(cache, shorter, host, clockMs, quotaLeft))
+    ? clockMs
+    : Infinity;
 }
 
 /**
@@ -189,7 +191,7 @@ function startAsFirst(_priority: number, { state, cache, entry, taskClass }: Tri
   return forecast.place(entry, taskClass, taskClass.gangSize)?.startMs ?? Infinity;
 }
 
-function startWithAgents({ state, cache, entry, taskClass }: Trial, model: Row, count: number): number {
+function startWithAgents({ state, cache, entry, taskClass }: Trial, model: Host, count: number): number {
   const free = model.total.map((amount, at) => (at < cache.names.length ? amount : 0));
   const services = cache.names.map(() => 0);
   const gpus = model.gpus?.map((gpu) => ({ ...gpu, isFree: true })) ?? null;
@@ -207,17 +209,17 @@ function startWithAgents({ state, cache, entry, taskClass }: Trial, model: Row, 
 }
 
 /** Chooses the agent to copy when simulating a larger cluster: the suitable agent on which the most tasks would fit. */
-function modelFor(cache: SchedulerCache, taskClass: TaskClass): Row | undefined {
+function modelFor(cache: SchedulerCache, taskClass: TaskClass): Host | undefined {
   // More agents cannot help a request that is pinned to one agent id.
   if (taskClass.sample.agentId !== undefined) return undefined;
 
-  let best: Row | undefined;
+  let best: Host | undefined;
   let most = 0;
-  for (const row of cache.rows) {
-    const tasks = Math.min(taskClass.entries[0]!.left, tasksOnEmpty(cache, taskClass, row, false));
-    if (tasks <= most || !suits(taskClass, row)) continue;
+  for (const host of cache.hosts) {
+    const tasks = Math.min(taskClass.entries[0]!.left, tasksOnEmpty(cache, taskClass, host, false));
+    if (tasks <= most || !suits(taskClass, host)) continue;
 
-    best = row;
+    best = host;
     most = tasks;
   }
   return best;
@@ -241,9 +243,9 @@ function explainStart(state: AllocatorState, cache: SchedulerCache, entry: Entry
   const start = startOf(state, entry);
   if (start === null) return null;
 
-  const { startMs, isPromised, tasks, rows, isAfterOthers } = start;
+  const { startMs, isPromised, tasks, hosts, isAfterOthers } = start;
   const last = new Map<string, ExplainedStart['waitsFor'][number]>();
-  for (const { client, endMs, isEstimate } of rows.flatMap(
+  for (const { client, endMs, isEstimate } of hosts.flatMap(
     ({ agent }) => state.scheduler.ends.get(agent.index) ?? [],
   )) {
     const frameworkId = client.framework.id;
@@ -255,7 +257,7 @@ function explainStart(state: AllocatorState, cache: SchedulerCache, entry: Entry
     startMs,
     isPromised,
     tasks,
-    agentIds: rows.map(({ agent }) => agent.id),
+    agentIds: hosts.map(({ agent }) => agent.id),
     waitsFor: [...last.values()].sort((a, b) => b.endMs - a.endMs),
     isAfterOthers,
     isOverQuota: isShortOf(cache, quotaLeftNow(cache, entry, entry.shape, state.clockMs), entry.shape),

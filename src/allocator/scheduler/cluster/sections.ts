@@ -1,7 +1,7 @@
 /**
- * Splits an agent's resources into pools, according to who may use them. Unreserved resources form one pool, and each
- * role's reservations form another. A role's refined reservations (made on top of another reservation) are a separate
- * pool, since only frameworks with RESERVATION_REFINEMENT may use them.
+ * Splits an agent's resources into sections, according to who may use them. Unreserved resources form one section, and
+ * each role's reservations form another. A role's refined reservations (made on top of another reservation) are a
+ * separate section, since only frameworks with RESERVATION_REFINEMENT may use them.
  */
 import { cached } from '../../../base/cached.js';
 import type { Descriptor } from '../../../resources/descriptor.js';
@@ -11,79 +11,80 @@ import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, isPlain } from '../../../resources/task-resources.js';
 import type { Client } from '../../model.js';
-import type { SchedulerCache, Row, Shape } from '../model.js';
+import type { SchedulerCache, Host, Shape } from '../model.js';
 
-/** A pool is named after its role. Pools of refined reservations add this suffix, which no role name can have. */
+/** A section is named after its role. Sections of refined reservations add this suffix, which no role name can have. */
 const REFINED = '/.';
 
 export const UNRESERVED = '';
 
 const ONLY_UNRESERVED: readonly string[] = [UNRESERVED];
 
-function poolOf({ reservedRole, refined }: Descriptor): string {
+function sectionOf({ reservedRole, refined }: Descriptor): string {
   return reservedRole === null ? UNRESERVED : refined ? reservedRole + REFINED : reservedRole;
 }
 
-function roleOf(pool: string): string {
-  return pool.endsWith(REFINED) ? pool.slice(0, -REFINED.length) : pool;
+function roleOf(section: string): string {
+  return section.endsWith(REFINED) ? section.slice(0, -REFINED.length) : section;
 }
 
 /**
- * Lists the names of an agent's pools. The unreserved pool comes first, followed by the reserved pools in the order in
- * which tasks use them (a child role's before its parent's).
+ * Lists the names of an agent's sections. The unreserved section comes first, followed by the reserved sections in the
+ * order in which tasks use them (a child role's before its parent's).
  */
-export function poolsIn(total: Resources): readonly string[] {
+export function sectionsIn(total: Resources): readonly string[] {
   if (total.lots.every(({ descriptor }) => descriptor.reservedRole === null)) return ONLY_UNRESERVED;
-  const pools = new Set(total.lots.map(({ descriptor }) => poolOf(descriptor)));
-  pools.delete(UNRESERVED);
-  return [UNRESERVED, ...[...pools].sort((a, b) => roleOf(b).length - roleOf(a).length || b.length - a.length)];
+  const sections = new Set(total.lots.map(({ descriptor }) => sectionOf(descriptor)));
+  sections.delete(UNRESERVED);
+  return [UNRESERVED, ...[...sections].sort((a, b) => roleOf(b).length - roleOf(a).length || b.length - a.length)];
 }
 
-/** Whether a client may use a pool of reserved resources. */
-function mayUse({ role, framework }: Client, pool: string): boolean {
-  if (pool.endsWith(REFINED) && !framework.capabilities.has('RESERVATION_REFINEMENT')) return false;
-  return isSelfOrAncestor(roleOf(pool), role.name);
+/** Whether a client may use a section of reserved resources. */
+function mayUse({ role, framework }: Client, section: string): boolean {
+  if (section.endsWith(REFINED) && !framework.capabilities.has('RESERVATION_REFINEMENT')) return false;
+  return isSelfOrAncestor(roleOf(section), role.name);
 }
 
-const FIRST_POOL: readonly number[] = [0];
+const FIRST_SECTION: readonly number[] = [0];
 
 /**
- * The pools of an agent that the tasks may use: first the reservations open to their role, then the unreserved pool.
- * Returns each pool's offset in a pool vector such as `Row.free`. With 4 resource kinds, pool 2 has the offset 8.
+ * The sections of an agent that the tasks may use: first the reservations open to their role, then the unreserved
+ * section. Returns each section's offset in a section vector such as `Host.free`. With 4 resource kinds, section 2 has
+ * the offset 8.
  */
-export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }: Row): readonly number[] {
-  if (pools.length === 1) return FIRST_POOL;
+export function sectionsFor({ names }: SchedulerCache, { client }: Shape, { sections }: Host): readonly number[] {
+  if (sections.length === 1) return FIRST_SECTION;
 
-  const reserved = pools.flatMap((pool, at) => (at > 0 && mayUse(client, pool) ? [at * names.length] : []));
+  const reserved = sections.flatMap((section, at) => (at > 0 && mayUse(client, section) ? [at * names.length] : []));
   return [...reserved, 0];
 }
 
 /**
- * Sums one resource (`kind`) over some of an agent's pools: for example, its unreserved cpus plus the cpus reserved for
- * one role. `vector` is an array such as `Row.free`, and `pools` comes from `poolsFor`.
+ * Sums one resource (`kind`) over some of an agent's sections: for example, its unreserved cpus plus the cpus reserved
+ * for one role. `vector` is an array such as `Host.free`, and `sections` comes from `sectionsFor`.
  */
-export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
+export function sumOf(vector: readonly number[], sections: readonly number[], kind: number): number {
   let sum = 0;
-  for (const pool of pools) sum += vector[pool + kind]!;
+  for (const section of sections) sum += vector[section + kind]!;
   return sum;
 }
 
 /**
  * An agent's amount of one resource (`kind`), reserved and unreserved together. `vector` is an array such as
- * `Row.free`, and `kinds` is the number of resource names.
+ * `Host.free`, and `kinds` is the number of resource names.
  */
-export function sumOfPools(vector: readonly number[], kind: number, kinds: number): number {
+export function sumOfSections(vector: readonly number[], kind: number, kinds: number): number {
   let sum = 0;
   for (let at = kind; at < vector.length; at += kinds) sum += vector[at]!;
   return sum;
 }
 
 /**
- * The map key for a resource in a pool: `cpus` for unreserved cpus, and `(ads) cpus` for cpus reserved for the role
+ * The map key for a resource in a section: `cpus` for unreserved cpus, and `(ads) cpus` for cpus reserved for the role
  * `ads`. Role names contain no spaces, so the keys are unambiguous.
  */
-export function keyOf(pool: string, name: string): string {
-  return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;
+export function keyOf(section: string, name: string): string {
+  return section === UNRESERVED && !name.startsWith('(') ? name : `(${section}) ${name}`;
 }
 
 /**
@@ -91,7 +92,7 @@ export function keyOf(pool: string, name: string): string {
  * Null for resources that the scheduler does not place, such as volumes.
  */
 export function keyOfLot(lot: Lot): string | null {
-  return isPlain(lot) ? keyOf(poolOf(lot.descriptor), lot.descriptor.name) : null;
+  return isPlain(lot) ? keyOf(sectionOf(lot.descriptor), lot.descriptor.name) : null;
 }
 
 /** The total amount of the resource that `key` names (see `keyOf`). */
