@@ -307,8 +307,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
   }
 
   /**
-   * Answers rows of offers (null: all), all or none. Their frameworks keep what the tasks use, and the rest is recovered
-   * as by `recoverRows`. Throws NOT_HELD, which names the row or the task.
+   * Answers rows of offers (null: all), all or none. Their frameworks keep what the tasks use, and the rest is
+   * recovered as by `recoverRows`. Throws NOT_HELD, which names the row or the task.
    */
   answerRows(
     offers: OfferRows,
@@ -322,7 +322,9 @@ export class HierarchicalAllocator extends AllocatorQueries {
     answerRows(this.returns, offers, rows, tasks, filters);
   }
 
-  /** Recovers ended tasks, all or none; as `recoverResources` for each, but faster. Throws NOT_HELD, naming the task. */
+  /**
+   * Recovers ended tasks, all or none; as `recoverResources` for each, but faster. Throws NOT_HELD, naming the task.
+   */
   releaseTasks(tasks: EndedTasks): void {
     checkEndedTasks(tasks);
     releaseTasks(this.returns, tasks);

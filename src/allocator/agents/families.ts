@@ -94,8 +94,8 @@ export class Families {
   }
 
   /**
-   * The position of the last ratio in the family that starts at `first`. A family ends at the widest gap that its bounds
-   * allow, so machines of one model, which differ by a few MB, stay together.
+   * The position of the last ratio in the family that starts at `first`. A family ends at the widest gap that its
+   * bounds allow, so machines of one model, which differ by a few MB, stay together.
    */
   private lastOfFamily(ratios: Float64Array, first: number): number {
     const lowest = ratios[first]!;

@@ -56,8 +56,8 @@ export interface NativeAddon extends Partial<FileCalls> {
    */
   readonly lockFile?: (descriptor: number) => number;
   /**
-   * Sets the ACL of an open directory, so that only its owner and these users, in ascending order, can enter it; returns
-   * 0 or an errno value. Older addons lack this function.
+   * Sets the ACL of an open directory, so that only its owner and these users, in ascending order, can enter it;
+   * returns 0 or an errno value. Older addons lack this function.
    */
   readonly admitUsers?: (descriptor: number, uids: Float64Array) => number;
 }

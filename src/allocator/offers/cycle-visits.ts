@@ -1,4 +1,6 @@
-/** The engine's part of an allocation cycle. The library visits the candidates once; a master may make several visits. */
+/**
+ * The engine's part of an allocation cycle. The library visits the candidates once; a master may make several visits.
+ */
 import type { AgentSet } from '../engine/agent-set.js';
 import type { AllocatorState } from '../state.js';
 import { takeGrants } from './grants.js';

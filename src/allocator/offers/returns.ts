@@ -199,7 +199,9 @@ export class Returns {
     return { failed: 'held', position: this.positions[output[1]!]! };
   }
 
-  /** Whether the client's returns on the agent would include what its gang holds back there, which was never offered. */
+  /**
+   * Whether the client's returns on the agent would include what its gang holds back there, which was never offered.
+   */
   private takesFromGang(client: Client, agent: number, resources: Resources): boolean {
     const agentId = this.state.agents.ids[agent]!;
     const piece = client.gang?.pieces.get(agentId);
