@@ -30,7 +30,7 @@ const LARGE = 1.5;
  * families: if 8 agents of 100 were used last, the tasks that suit them would strand a quarter of the cpus elsewhere.
  */
 const RARE = 20;
-/** In a small cluster, up to so many agents are rare too, if they are fewer than one in so many. */
+/** In a small cluster, up to `HANDFUL` agents are rare too, if they are fewer than one in `RARE_HANDFUL`. */
 const HANDFUL = 4;
 const RARE_HANDFUL = 5;
 
