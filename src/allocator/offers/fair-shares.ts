@@ -5,6 +5,7 @@ import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
 import { countedPart, type OpenOffers, pathOf, sumsByClient } from '../scheduler/pass/open-offers.js';
 import { dominantShare, heldByNode, weightOf } from '../scheduler/pass/shares.js';
+import { addTimes } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
 
 /** A client that keeps its offers open. */
@@ -20,6 +21,8 @@ export interface FairShare {
   readonly resource: string;
   /** What its tasks lack of its fair share. */
   readonly lackingMilli: number;
+  /** Whether running tasks, together with the exclusive offers of other holders, leave less than that. */
+  readonly isTakenByTasks: boolean;
   /** The part of the fair share that exceeds what the weights give it. */
   readonly extraMilli: number;
   /** What DRF would give it of the resources in all holders' offers; Infinity if no waiting client would get any. */
@@ -118,12 +121,20 @@ export function fairShares(
   const filledLevel = fill([...usages.slice(0, holders.length), ...unserved], keptPart);
   const isContested = unserved.some((usage) => levelOf(usage) < filledLevel);
 
+  const exclusive = holders.map(({ client }) => offered.get(client) ?? NO_QUANTITIES);
+  const allExclusive = sumOf(exclusive);
+  const allHeld = sumOf(state.roleSorter.root.children.map((node) => heldByNode(state, node)));
+  const allTasks = subtractQuantities(allHeld, sumOf(offered.values()));
+
   return measures.map(({ resource, total, optimisticMilli }, at) => {
     const upTo = (level: number): number => Math.round((level * usages[at]!.entitled - usages[at]!.used) * total);
+    const tasksMilli = allTasks.get(resource) ?? 0;
+    const othersMilli = (allExclusive.get(resource) ?? 0) - (exclusive[at]!.get(resource) ?? 0);
     return {
       resource,
       optimisticMilli,
       lackingMilli: upTo(fairLevel),
+      isTakenByTasks: tasksMilli > 0 && total - tasksMilli - othersMilli < upTo(fairLevel),
       extraMilli: upTo(fairLevel) - upTo(1),
       ownMilli: isContested ? upTo(filledLevel) : Infinity,
       guaranteedMilli: subtractQuantities(guarantees[at]!, inTasks[at]!).get(resource) ?? 0,
@@ -149,6 +160,12 @@ export function partsToKeepUp(
 
   const level = usages.slice(clients.length).reduce((highest, usage) => Math.max(highest, levelOf(usage)), 0);
   return usages.slice(0, clients.length).map((usage) => level * usage.entitled - usage.used);
+}
+
+function sumOf(amounts: Iterable<Quantities>): Quantities {
+  const sum = new Map<string, number>();
+  for (const one of amounts) addTimes(sum, one, 1);
+  return sum;
 }
 
 function levelOf({ used, entitled }: Usage): number {

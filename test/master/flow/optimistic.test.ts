@@ -269,6 +269,47 @@ test('without a launch or REVIVE, a framework may gather again after a minute, f
   assert.equal(gatherer.take('RESCIND').length, 1);
 });
 
+/** Each leaves the role `team` one of four agents, although its weight gives it nearly all. */
+const OBSTACLES = {
+  'its limit': { quota: { role: 'team', limits: { cpus: 4, mem: 4096 } }, others: AGENT },
+  'the guarantee of another role': { quota: { role: 'prod', guarantees: { cpus: 12, mem: 12_288 } }, others: AGENT },
+  'a reservation': { others: 'cpus(prod):4;mem(prod):4096' },
+  'a lack of GPU_RESOURCES': { others: `${AGENT};gpus:1` },
+};
+
+function obstructedHolder({ quota, others }: { quota?: object; others: string }) {
+  const world = new RespondingWorld();
+  const agents = [AGENT, others, others, others].map((resources) => world.agent(resources));
+  if (quota !== undefined) world.operator({ type: 'UPDATE_QUOTA', configs: [quota] });
+  const holder = world.framework({ role: 'team' });
+
+  const exclusiveCpus = () =>
+    [...world.state.frameworks.get(holder.id).offers].reduce((sum, { resources }) => sum + resources.amount('cpus'), 0);
+  return { world, agents, holder, exclusiveCpus };
+}
+
+for (const [name, obstacle] of Object.entries(OBSTACLES)) {
+  test(`a framework stops gathering after a minute if ${name} keeps it below its share`, () => {
+    const { world, exclusiveCpus } = obstructedHolder(obstacle);
+    world.advance(55_000);
+    assert.equal(exclusiveCpus(), 4);
+
+    world.advance(10_000);
+    assert.equal(exclusiveCpus(), 0);
+  });
+}
+
+test('a framework that gathers the rest of an agent waits for the task on it, however long that takes', () => {
+  const { world, holder, exclusiveCpus } = obstructedHolder(OBSTACLES['a reservation']);
+  world.settle();
+  const [offer] = holder.offers();
+  holder.launch(offer, task('long', offer, 'cpus:1;mem:64'));
+  holder.send({ type: 'REVIVE' });
+
+  world.advance(100_000);
+  assert.equal(exclusiveCpus(), 3);
+});
+
 test('a gathering framework shares with a newcomer', () => {
   const { world, free } = fullCluster();
   for (const at of [0, 1]) free(at, 20_000);

@@ -29,6 +29,10 @@ test('rations do not help a new holder or a slow framework to lock the agents', 
   for (const seed of [533, 4601]) assert.deepEqual(judge(randomPlay(seed)).breaches, [], `play ${seed}`);
 });
 
+test('a holder that a quota keeps below its share starves no other framework', () => {
+  for (const seed of [2807, 4669]) assert.deepEqual(judge(randomPlay(seed)).breaches, [], `play ${seed}`);
+});
+
 test("a framework that revives after each task launches half of the tasks, but not under Mesos' flow", () => {
   const [own, mesos] = [undefined, MESOS_FLOW].map((flow) => {
     const { clients } = judge(KNOWN_PLAYS['reviving-after-each-task'], flow).ledger;

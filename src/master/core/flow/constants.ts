@@ -114,8 +114,9 @@ export const RESCINDED_MS = 120_000;
 export const REVIEW_MS = 1000;
 
 /**
- * The time limit for gathering that resumes after a backoff, even below the fair share. Most such clients are idle, so
- * the limit bounds the wait of their neighbours. A framework that answers more slowly than this counts as idle.
+ * The time limit for gathering below the fair share, if it resumes after a backoff or waits for no task. Most such
+ * clients are idle, so the limit bounds the wait of their neighbours. A framework that answers more slowly than this
+ * counts as idle.
  */
 export const ATTEMPT_MS = 60_000;
 

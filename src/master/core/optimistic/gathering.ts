@@ -2,9 +2,9 @@
  * Gathering lets a client collect the resources for a large task while other clients launch a stream of small tasks.
  * The client's unanswered offers stay exclusive, up to its fair share, instead of becoming optimistic.
  *
- * A client that has held its whole share for 10 s without a launch must pause gathering. The pause ends with a launch
- * or REVIVE, or else after an exponential backoff. Offers within the guarantee of the client's role can stay exclusive
- * even during the pause (see `reviewShares`).
+ * A client must pause gathering if it has held its whole share for 10 s without a launch, or if its attempt is over.
+ * The pause ends with a launch or REVIVE, or else after an exponential backoff. Offers within the guarantee of the
+ * client's role can stay exclusive even during the pause (see `reviewShares`).
  */
 import type { Client } from '../../../allocator/model.js';
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
@@ -105,7 +105,16 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS + extraMs;
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
-  if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS + extraMs)) {
+  // The minute of a first attempt counts only while the client gets no further offer, and waits for no task to end.
+  // Something else then keeps it below its share, perhaps for good: a quota, a reservation, or its own constraints.
+  const kept = [...framework.offers].filter((offer) => {
+    return offer.role === recipient.client.role.name && optimistic.gathered.has(offer);
+  });
+  const isBlocked = share.isTakenByTasks || kept.some(({ agent }) => agent.tasks.size > 0);
+  const blockedMs = isBlocked ? nowMs : (before?.blockedMs ?? -Infinity);
+  const attemptMs = backoffMs > 0 ? fromMs : Math.max(fromMs, blockedMs, kept.at(-1)?.madeMs ?? nowMs);
+
+  if (nowMs >= unusedMs || nowMs >= attemptMs + ATTEMPT_MS + extraMs) {
     backoffMs = Math.min(Math.max(FIRST_GATHERING_BACKOFF_MS, 2 * backoffMs), MAX_GATHERING_BACKOFF_MS);
     stoppedMs = nowMs;
     fromMs = nowMs + backoffMs;
@@ -119,6 +128,7 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const slackMilli = Math.max(isGathering ? ownMilli : 0, guaranteedMilli) - leftMilli;
   optimistic.gatherings.set(recipient, {
     fromMs,
+    blockedMs,
     stoppedMs,
     backoffMs,
     resource,

@@ -49,6 +49,8 @@ export interface WaitingAccept<Offer> {
 export interface Gathering {
   /** When the client's gathering began or, during a backoff, when it may resume. */
   fromMs: number;
+  /** When the client last had to wait for running tasks to end; -Infinity if never. */
+  blockedMs: number;
   /** When the client had to stop gathering because it launched nothing; -Infinity again after a launch or REVIVE. */
   stoppedMs: number;
   /**
