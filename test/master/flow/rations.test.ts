@@ -68,3 +68,34 @@ test('a rotation ends although another busy framework takes its agent at each ti
   const gapMs = longestGapMs(frameworks[0].times, world.nowMs - 30_000, world.nowMs);
   assert.ok(gapMs <= 7000, `no offer for ${gapMs} ms`);
 });
+
+test('a framework that has declined only spare memory competes for the cpu that a guarantee lets go', () => {
+  const world = new RespondingWorld();
+  const agents = Array.from({ length: 3 }, () => world.agent('cpus:1;mem:4096'));
+  world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'team', guarantees: { cpus: 1 } }] });
+  const hasCpu = ({ resources }) => resources.some(({ name }) => name === 'cpus');
+  const join = (role: string) => {
+    const one = Object.assign(world.responder(world.framework({ role })), { hasWork: false, launches: 0 });
+    one.respond = (offers) => {
+      const used = one.hasWork ? offers.filter(hasCpu) : [];
+      const unused = offers.filter((offer) => !used.includes(offer));
+      one.launches += used.length;
+      for (const offer of used) one.peer.launch(offer, task(offer.id, offer, 'cpus:1;mem:32'));
+      decline(one.peer, unused, role === 'passive' ? 5 : 0);
+    };
+    return one;
+  };
+
+  const greedy = Object.assign(join('greedy'), { hasWork: true });
+  world.play(2000);
+  const passive = join('passive');
+  join('team');
+  world.play(63_300);
+
+  // The idle team is offered the freed agent, so the cpu that its guarantee had held back is free on another one.
+  passive.hasWork = true;
+  const [{ agent, run }] = agents.flatMap((agent) => agent.take('RUN_TASK').map((run) => ({ agent, run })));
+  agent.update(greedy.peer.id, agent.status(run.task.taskId, 'TASK_FINISHED'));
+  world.play(100);
+  assert.deepEqual([greedy.launches, passive.launches], [2, 1]);
+});

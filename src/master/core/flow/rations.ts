@@ -5,7 +5,8 @@
  * With 300 agents and filters of 5 s, the client is offered 60 agents a second. That rate is its "ration". It does not
  * apply to the periodic allocation run, or to resources that have just become free.
  */
-import type { MasterState } from '../state.js';
+import { fitsTask } from '../offers/offer-table.js';
+import type { MasterState, Offer } from '../state.js';
 import { hasJustRevived, hasUnmetRevive, wantsMore } from './has-work.js';
 import type { Recipient } from './records.js';
 
@@ -14,12 +15,21 @@ import type { Recipient } from './records.js';
  * Going through all agents then takes as long as the first one is away. That is until the tick after its filter ends,
  * since the end of a filter starts no cycle.
  */
-export function chargeRation(state: MasterState, recipient: Recipient, filterEndMs: number): void {
+export function chargeRation(
+  state: MasterState,
+  recipient: Recipient,
+  declined: Pick<Offer, 'framework' | 'resources'>,
+  filterEndMs: number,
+): void {
   const { agents, allocator, flow, nowMs } = state;
   if (filterEndMs <= nowMs) {
     recipient.rationMs = null;
     return;
   }
+
+  // A filter on an offer that is too small for a task hides nothing that the client could use. A full cluster has only
+  // such offers, and they would keep the client rationed while others take the resources that guarantees let go.
+  if (!fitsTask(declined)) return;
 
   const { intervalMs } = allocator.steering;
   const backMs = flow.tickMs + Math.ceil((filterEndMs - flow.tickMs) / intervalMs) * intervalMs;

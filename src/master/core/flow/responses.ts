@@ -108,7 +108,7 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
     const { history, isLate } = recipient;
     if (isLate || history.collected !== null) history.collected = (history.collected ?? 0) + 1;
 
-    if (isRestDeclined) chargeRation(state, recipient, filterEndMs(state, filters));
+    if (isRestDeclined) chargeRation(state, recipient, { framework, resources: rest }, filterEndMs(state, filters));
     recipient.usedMs = nowMs;
     recipient.wantedMs = nowMs;
     transition(state, recipient, 'used');
@@ -133,7 +133,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     const recipient = recipients.get(role);
     if (recipient === undefined) continue;
 
-    chargeRation(state, recipient, untilMs);
+    chargeRation(state, recipient, offer, untilMs);
     noteUnused(state, offer);
     if (flow.first !== Infinity && isUsable(resources)) noteFilter(state, recipient, untilMs);
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
