@@ -37,6 +37,26 @@ test("a framework that answers after 12 s waits over a minute by default, but no
   assert.ok(outcomeOf(members, WITH_TIMEOUT).waitMs < 15_000);
 });
 
+test("three holders finish by default, but may block each other with Mesos' flow and a timeout", () => {
+  const kinds = [
+    ['plain', 30, 2474],
+    ['pooling', 40, 948],
+    ['keeping', 10, 3422],
+    ['keeping', 10, 1896],
+  ] as const;
+  const members = kinds.map(([kind, tasks, atMs], i) =>
+    member(kind, [[atMs + 100, tasks, 2000]], { name: `${kind}${i}`, role: '*', subscribeAtMs: atMs }),
+  );
+  const endsWithin = (endMs: number, flow?: Flow) => {
+    const ledger = new Ledger({ ...CLUSTER, seed: 2, agents: 3, members });
+    perform(ledger, flow)(() => ledger.nowMs < endMs);
+    return ledger.clients.every(({ nextJob }) => nextJob === undefined);
+  };
+
+  assert.ok(endsWithin(30_000));
+  assert.ok(!endsWithin(900_000, WITH_TIMEOUT));
+});
+
 test('a framework that needs ten agents at once gets them sooner without pacing', () => {
   const waits = [8, undefined].map((firstOffers) => {
     const ledger = new Ledger({ ...CLUSTER, agents: 30, members: [member('gathering', [[5000, 10, 500]])] });
