@@ -94,8 +94,10 @@ test('a framework that has declined only spare memory competes for the cpu that 
 
   // The idle team is offered the freed agent, so the cpu that its guarantee had held back is free on another one.
   passive.hasWork = true;
-  const [{ agent, run }] = agents.flatMap((agent) => agent.take('RUN_TASK').map((run) => ({ agent, run })));
-  agent.update(greedy.peer.id, agent.status(run.task.taskId, 'TASK_FINISHED'));
+  const [{ agent, id }] = agents.flatMap((one) => {
+    return one.take('RUN_TASK').map((run) => ({ agent: one, id: run.task.taskId }));
+  });
+  agent.update(greedy.peer.id, agent.status(id, 'TASK_FINISHED'));
   world.play(100);
   assert.deepEqual([greedy.launches, passive.launches], [2, 1]);
 });
