@@ -14,7 +14,7 @@
  */
 import { AgentRanks } from './agent-ranks.js';
 import { AgentSet } from './agent-set.js';
-import type { EngineRequest } from './demand.js';
+import type { EngineRequest } from './request.js';
 import { FamilyTable } from './family-table.js';
 import { grown } from './grown.js';
 import { AgentBar, LotFlag, OUTSIDE_QUOTA } from './opcodes.js';

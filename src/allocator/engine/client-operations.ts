@@ -1,5 +1,5 @@
 /** Operations on roles, quota, clients and minimums (see `opcodes.ts`). Twin of native/core/client_operations. */
-import type { EngineRequest } from './demand.js';
+import type { EngineRequest } from './request.js';
 import { Op } from './opcodes.js';
 import type { Handlers, Operands } from './operands.js';
 

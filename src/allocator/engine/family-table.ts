@@ -3,7 +3,7 @@
  * caller sorts the agents into families. Agents that are used later than others form families of a higher tier.
  */
 import { ratioOf } from '../agents/families.js';
-import { type EngineRequest, needOf } from './demand.js';
+import { type EngineRequest, needOf } from './request.js';
 import { grown } from './grown.js';
 
 export interface EngineFamily {

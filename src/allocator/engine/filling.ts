@@ -7,7 +7,7 @@
  * can exceed its fair share. The next round undoes each client's last step, and continues with smaller steps. The final
  * round allocates single tasks.
  */
-import { type EngineRequest, needOf } from './demand.js';
+import { type EngineRequest, needOf } from './request.js';
 import type { EngineOptions } from './engine.js';
 import { FirstClient, NO_CLIENT } from './first-client.js';
 import type { Slots } from './slots.js';

@@ -8,7 +8,8 @@
  */
 import { BUSY_LOAD } from '../agents/families.js';
 import type { Candidates } from './candidates.js';
-import { type EngineRequest, needOf, NOT_FOR_TASKS } from './demand.js';
+import { NOT_FOR_TASKS } from './demand.js';
+import { type EngineRequest, needOf } from './request.js';
 import type { EngineOptions } from './engine.js';
 import { ALL_FAMILIES, FamilyLists, NO_AGENT, RESERVED_AGENTS } from './family-lists.js';
 import { NO_FAMILY } from './family-table.js';

@@ -7,7 +7,7 @@
  * reduce what quota leaves, so the reach is valid until the end of the stage.
  */
 import { AgentSet } from './agent-set.js';
-import type { EngineRequest } from './demand.js';
+import type { EngineRequest } from './request.js';
 import type { EngineTables } from './tables.js';
 
 export class Reach {

@@ -5,7 +5,8 @@
  * At first, a slot is large enough for any one task. `refine` then makes slots smaller, so that a large task takes
  * several.
  */
-import { type EngineRequest, needOf, NOT_FOR_TASKS } from './demand.js';
+import { NOT_FOR_TASKS } from './demand.js';
+import { type EngineRequest, needOf } from './request.js';
 import { LotFlag } from './opcodes.js';
 import type { EngineTables } from './tables.js';
 

@@ -7,7 +7,8 @@
  */
 import { drawSalt } from '../../base/mix32.js';
 import { Contention } from './contention.js';
-import { type CutMode, type EngineRequest, TaskCut } from './demand.js';
+import { type CutMode, TaskCut } from './demand.js';
+import type { EngineRequest } from './request.js';
 import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import { NO_TASKS } from './grants.js';

@@ -1,9 +1,10 @@
 /** Sends the agents' families to the engine. This reads all agents, so it is put off until a client states demand. */
 import type { Resources } from '../../resources/resources.js';
+import type { AgentColumns } from '../agents/agent-columns.js';
 import { type AgentSize, Families } from '../agents/families.js';
 import type { EngineFamily } from '../engine/family-table.js';
 import { grown } from '../engine/grown.js';
-import type { AllocatorState } from '../state.js';
+import type { Encoding } from './encoding.js';
 import type { EngineProgram } from './program.js';
 
 /** A task tries all families of a tier before those of the next one. */
@@ -15,6 +16,13 @@ interface EqualAgents {
   readonly indexes: number[];
 }
 
+/** The part of the allocator's state used here. */
+interface Cluster {
+  readonly agents: AgentColumns;
+  readonly encoding: Encoding;
+  readonly program: EngineProgram;
+}
+
 export class SentFamilies {
   /** Whether the engine has ever had a demand to serve. */
   areNeeded = false;
@@ -24,15 +32,14 @@ export class SentFamilies {
   private program: EngineProgram | null = null;
   private sent = new Int32Array(0);
 
-  send(state: AllocatorState): void {
+  send({ agents, encoding, program }: Cluster): void {
     if (!this.areNeeded || !this.isStale) return;
 
-    const { encoding, program } = state;
     if (program !== this.program) this.sent.fill(0);
     this.program = program;
     this.isStale = false;
 
-    const groups = groupByTotal(state);
+    const groups = groupByTotal(agents);
     const families = new Families(new Map(groups.map(({ size, indexes }) => [size, indexes.length])));
     const cpusKind = encoding.kindIfKnown('cpus');
     const memKind = encoding.kindIfKnown('mem');
@@ -69,7 +76,7 @@ function tierOf(families: Families, size: AgentSize): number {
   return families.isRareAndLarge(size) ? Tier.RARE_AND_LARGE : Tier.USUAL;
 }
 
-function groupByTotal({ agents }: AllocatorState): EqualAgents[] {
+function groupByTotal(agents: AgentColumns): EqualAgents[] {
   const groups = new Map<Resources, EqualAgents>();
   for (const index of agents.indexes()) {
     const { total } = agents.profiles[index]!;
