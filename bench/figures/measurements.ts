@@ -15,11 +15,9 @@ const POOLS =
 const GATHERING =
   'bench offer-flow --quick --size agents=30 --size mix=gathering:3 --size percent=60 --size jobTasks=10 ' +
   '--contender mete-flow --contender mesos-flow';
-const QUOTAS = `load --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 --rate 500 ${SHORT}`;
-
-const SEARCH = "--rate 2000 --until 'taskLatencyMs.p99>=1000' --warm-up 8secs --duration 25secs --allow-overload";
-const HIGHEST_MIXED = `load max mixed-tasks --task-length 4secs ${SEARCH}`;
-const HIGHEST_QUOTAS = `load max --agents 5000 --mix batch:2000 --guaranteed 0.9 --job-tasks 1 ${SEARCH}`;
+const HIGHEST =
+  "load mixed-tasks --task-length 2secs --rate 1000 --growth 1.12 --until 'taskLatencyMs.p99>=1000' " +
+  '--warm-up 10secs --duration 100secs --allow-overload';
 
 /** Flags that make a variant of a load test. */
 const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engine typescript' };
@@ -38,16 +36,11 @@ export const MEASUREMENTS = {
   'flow-few-mesos': { command: `${FEW} ${VARIANTS.mesos}`, runs: 3 },
   'flow-many': { command: MANY, runs: 3 },
   'flow-many-mesos': { command: `${MANY} ${VARIANTS.mesos}`, runs: 3 },
-  'flow-many-typescript': { command: `${MANY} ${VARIANTS.typescript}`, runs: 3 },
   'flow-pools': { command: POOLS, runs: 3 },
   'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
   'flow-gathering': { command: GATHERING, runs: 1 },
-  quotas: { command: QUOTAS, runs: 3 },
-  'quotas-typescript': { command: `${QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
-  'highest-mixed': { command: HIGHEST_MIXED, runs: 3 },
-  'highest-mixed-typescript': { command: `${HIGHEST_MIXED} ${VARIANTS.typescript}`, runs: 3 },
-  'highest-quotas': { command: HIGHEST_QUOTAS, runs: 3 },
-  'highest-quotas-typescript': { command: `${HIGHEST_QUOTAS} ${VARIANTS.typescript}`, runs: 3 },
+  highest: { command: HIGHEST, runs: 3 },
+  'highest-typescript': { command: `${HIGHEST} ${VARIANTS.typescript}`, runs: 3 },
   curves: { command: 'bench curves --peers', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
@@ -57,7 +50,7 @@ export const MEASUREMENTS = {
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
 /** The starts of the names of the measurements that the README shows. */
-export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'quotas', 'highest'];
+export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'highest'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];

@@ -2,6 +2,7 @@
 import { valueText } from '../../src/charts/units.js';
 import { firstFailure, heldRate } from '../../src/sim/load/ramp.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
+import { isLimited } from '../../src/sim/load/verdict.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
 import { type CurveRecord, isHindered } from '../curves/points.js';
@@ -149,46 +150,34 @@ function flows(): string {
   return markdownTable(['', ...LOAD_COLUMNS], [...rows, ...gathering]);
 }
 
-function masterEngines(): string {
-  const cases = [
-    ['2,000 frameworks: C++', 'flow-many'],
-    ['… TypeScript', 'flow-many-typescript'],
-    ['2,000 roles with quotas: C++', 'quotas'],
-    ['… TypeScript', 'quotas-typescript'],
-  ] as const;
-  const rows = cases.map(([title, name]) => [title, ...loadCells(name)]);
-  return markdownTable(['5,000 agents', ...LOAD_COLUMNS], rows);
-}
-
-/** A search that has confirmed no rate counts as 0. */
+/** A run that has held no rate counts as 0. */
 function highestRate(name: MeasurementName): Estimate {
   return estimate([resultsOf<LoadResult>(name).map((result) => heldRate(result) ?? 0)]);
 }
 
-/** `≥`: in most searches, the next rate failed because of the load generator or the machine. */
-function highestRateText(name: MeasurementName): string {
-  const results = resultsOf<LoadResult>(name);
-  const hindered = results.filter((result) => {
-    const verdict = firstFailure(result)?.verdict;
-    return verdict !== undefined && isHindered({ verdict });
-  });
-
-  const rate = highestRate(name);
-  return `${2 * hindered.length > results.length ? '≥ ' : ''}${valueText(rate.median, '')}/s ${spreadText(rate)}`;
+/** Whether in most runs no rate failed, or the load generator or the machine made it fail. */
+function isLowerBound(name: MeasurementName): boolean {
+  const verdicts = resultsOf<LoadResult>(name).map((result) => firstFailure(result)?.verdict);
+  const bounds = verdicts.filter(
+    (verdict) => verdict === undefined || isHindered({ verdict }) || (!isLimited(verdict) && verdict.distortion),
+  );
+  return 2 * bounds.length > verdicts.length;
 }
 
+/** The steady figures of a growing rate are those of the last step that was held. */
 function highestRates(): string {
-  const cases = [
-    ['tasks of many sizes with ports', 'highest-mixed'],
-    ['2,000 roles with quotas', 'highest-quotas'],
+  const engines = [
+    ['C++', 'highest'],
+    ['TypeScript', 'highest-typescript'],
   ] as const;
-  const rows = cases.map(([title, native]) => {
-    const typescript = `${native}-typescript` as const;
-    // A rate is the inverse of a cost, so the sides change places.
-    const gain = gainOf(highestRate(typescript), highestRate(native));
-    return [title, highestRateText(native), highestRateText(typescript), gainText(gain)];
+
+  const rows = engines.map(([title, name]) => {
+    const rate = highestRate(name);
+    const rounded = valueText(Number(rate.median.toPrecision(2)), '');
+    const times = ['taskLatencyMs.p50', 'taskLatencyMs.p99', 'masterTaskMs'].map((key) => steadyFigure(name, key));
+    return [title, `${isLowerBound(name) ? '≥ ' : ''}${rounded}/s ${spreadText(rate)}`, ...times.map(timeText)];
   });
-  return markdownTable(['highest rate of tasks on 5,000 agents', ...ENGINES], rows);
+  return markdownTable(['engine', 'highest rate', 'latency p50', 'p99', "master's CPU time for a task"], rows);
 }
 
 function bursts(): string {
@@ -237,7 +226,6 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   growth,
   capacity,
   flows,
-  masterEngines,
   highestRates,
   bursts,
   memory,
