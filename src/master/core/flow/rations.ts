@@ -12,8 +12,7 @@ import type { Recipient } from './records.js';
 
 /**
  * Delays the client's next offers after it has declined one agent, or the rest of a used offer, with an offer filter.
- * Going through all agents then takes as long as the first one is away. That is until the tick after its filter ends,
- * since the end of a filter starts no cycle.
+ * With 100 agents and a filter of 5 s, each decline adds 50 ms, so going through all agents takes as long as the filter.
  */
 export function chargeRation(
   state: MasterState,
@@ -21,7 +20,7 @@ export function chargeRation(
   declined: Pick<Offer, 'framework' | 'resources'>,
   filterEndMs: number,
 ): void {
-  const { agents, allocator, flow, nowMs } = state;
+  const { agents, nowMs } = state;
   if (filterEndMs <= nowMs) {
     recipient.rationMs = null;
     return;
@@ -31,9 +30,8 @@ export function chargeRation(
   // such offers, and they would keep the client rationed while others take the resources that guarantees let go.
   if (!fitsTask(declined)) return;
 
-  const { intervalMs } = allocator.steering;
-  const backMs = flow.tickMs + Math.ceil((filterEndMs - flow.tickMs) / intervalMs) * intervalMs;
-  recipient.rationMs = Math.min(backMs, Math.max(recipient.rationMs ?? 0, nowMs) + (backMs - nowMs) / agents.size);
+  const costMs = (filterEndMs - nowMs) / agents.size;
+  recipient.rationMs = Math.min(filterEndMs, Math.max(recipient.rationMs ?? 0, nowMs) + costMs);
 }
 
 /**
