@@ -24,7 +24,7 @@ const COMMON = {
     ['--list', 'list the problems; with their names or --all, also parameters and sizes'],
     ['--size NAME=V[,V…]', 'other values of a parameter, as a grid; repeatable'],
     ['--engine NAME', 'only native or typescript; default: both'],
-    ['--quick', 'small sizes and few rounds; without a name, of all problems, in a few minutes'],
+    ['--quick', 'small sizes and few rounds; without a name or --all, one case of each problem'],
   ],
   Results: [
     ['--html FILE', 'write a report with charts, as one file'],

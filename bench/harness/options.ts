@@ -14,6 +14,8 @@ export interface BenchOptions {
   readonly problems: readonly Problem[];
   /** Whether no problem was selected: the first one is shown as one table, with progress. */
   readonly isOverview: boolean;
+  /** Whether only the main case of each problem runs, so that `--quick` alone ends within minutes. */
+  readonly isSurvey: boolean;
   readonly scale: Scale;
   readonly contenders: readonly ContenderName[];
   /** Whether contenders were selected by name or engine, so that an unavailable one is a failure. */
@@ -145,6 +147,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
     options: {
       problems,
       isOverview,
+      isSurvey: values.quick && cluster === null && positionals.length === 0 && !values.all && !values.budgets,
       scale: values.quick ? 'quick' : 'default',
       contenders: isOverview ? contenders.filter((name) => name === 'native' || name === 'typescript') : contenders,
       requiresAll: (values.engine ?? 'both') !== 'both' || values.contender.length > 0,

@@ -66,8 +66,9 @@ export interface Findings {
 /** The sizes that a problem runs at. */
 export function casesOf(problem: Problem, options: BenchOptions): readonly Case[] {
   const cases = problem.scales[options.scale];
-  if (options.values.size === 0) return cases;
   const base = cases.find((one) => one.name === 'large') ?? cases[0]!;
+  if (options.values.size === 0) return options.isSurvey ? [base] : cases;
+
   const grid = gridOf(base.size, options.values);
   return grid.map((size, i) => ({ ...base, name: grid.length === 1 ? 'custom' : `custom-${i + 1}`, size }));
 }

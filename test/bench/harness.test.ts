@@ -145,6 +145,12 @@ test('a budget compares the best times of all runs', () => {
   assert.equal(checkBudgets('toy', [TWINS], [...busy, ...later], 'quick')[0]!.ratio, 0.5);
 });
 
+test('--quick alone runs one case of each problem, and with a name or --all every case', () => {
+  const problem = PROBLEMS.find(({ name }) => name === 'small-cycles')!;
+  const count = (line: string): number => casesOf(problem, optionsOf(line, PROBLEMS)).length;
+  assert.deepEqual(['--quick', '--quick --all', '--quick small-cycles', '--quick --budgets'].map(count), [1, 4, 4, 4]);
+});
+
 test('with --budgets alone, only cases with budgets run', async () => {
   const judged = (name: string, contender: 'typescript' | 'objects' | 'native', scale: 'quick' | 'default' = 'quick') =>
     hasBudget([TWINS], scale, name, contender);

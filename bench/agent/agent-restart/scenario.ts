@@ -121,7 +121,7 @@ export default problem<RestartSize>({
   mainSteps: { registered: 'the recovery of a killed agent' },
   scales: {
     tiny: [{ name: 'tasks', size: { tasks: 4, executors: 2 } }],
-    quick: [{ name: 'tasks', size: { tasks: 200, executors: 2 } }],
+    quick: [{ name: 'tasks', size: { tasks: 50, executors: 2 } }],
     default: [
       { name: 'tasks', size: { tasks: 1000, executors: 10 }, repeats: 5 },
       { name: 'many-executors', size: { tasks: 1000, executors: 100 }, repeats: 3 },

@@ -113,7 +113,7 @@ export default problem<Size>({
   mainSteps: { upload: 'the upload' },
   scales: {
     tiny: [{ name: 'upload', size: { megabytes: 3, rate: 20, seconds: 1 } }],
-    quick: [{ name: 'upload', size: { megabytes: 32, rate: 200, seconds: 1 } }],
+    quick: [{ name: 'upload', size: { megabytes: 8, rate: 200, seconds: 1 } }],
     default: [{ name: 'upload', size: { megabytes: 2048, rate: 1000, seconds: 20 } }],
   },
   contenders: { cluster: benchmark },
