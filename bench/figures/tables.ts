@@ -166,12 +166,12 @@ function isLowerBound(name: MeasurementName): boolean {
 
 /** The steady figures of a growing rate are those of the last step that was held. */
 function highestRates(): string {
-  const engines = [
+  const cases = [
     ['C++', 'highest'],
     ['TypeScript', 'highest-typescript'],
   ] as const;
 
-  const rows = engines.map(([title, name]) => {
+  const rows = cases.map(([title, name]) => {
     const rate = highestRate(name);
     const rounded = valueText(Number(rate.median.toPrecision(2)), '');
     const times = ['taskLatencyMs.p50', 'taskLatencyMs.p99', 'masterTaskMs'].map((key) => steadyFigure(name, key));
