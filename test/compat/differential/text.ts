@@ -9,9 +9,11 @@ const UNORDERED = new Set(['held', 'filters', 'frameworks', 'pendingAgents']);
 /** Lists that 0.5.0 does not have. The plays make no agent silent, so they must be empty. */
 const NEW_LISTS = new Set(['silent']);
 
-/** The field `declined` of a snapshot counts only with several families. */
+/** Fields of a snapshot and of a fair share that 0.5.0 does not have. */
+const NEW_FIELDS = new Set(['declined', 'isTakenByTasks']);
+
 function isIgnored(key: string, field: unknown): boolean {
-  return key === 'declined' || (NEW_LISTS.has(key) && Array.isArray(field) && field.length === 0);
+  return NEW_FIELDS.has(key) || (NEW_LISTS.has(key) && Array.isArray(field) && field.length === 0);
 }
 
 export function isResources(value: unknown): value is Resources {
