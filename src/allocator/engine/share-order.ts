@@ -26,11 +26,6 @@ export function weightedShare(dominant: number, usage: number, weight: number): 
   return (dominant + usage) / weight;
 }
 
-/** The weighted share of a sibling after it gets more resources. `added` is the dominant share of these resources. */
-export function shareAfter(share: number, added: number, weight: number): number {
-  return share + added / weight;
-}
-
 /** Compares two siblings by weighted share, then by a tie-breaker. The result is negative if `a` comes first. */
 export function compareSiblings(shareA: number, tieA: number, shareB: number, tieB: number): number {
   if (shareA !== shareB) return shareA < shareB ? -1 : 1;
