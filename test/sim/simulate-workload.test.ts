@@ -142,14 +142,16 @@ test('quota guarantees apply with coarse sharing, too', () => {
   assert.deepEqual([ended, open], [8, 0]);
 });
 
-test('on unlike agents, planned tasks no longer wait once those from the calm start have ended', () => {
-  const waitsMs: number[] = [];
-  const onTasks = ({ atMs }: TaskBatch, _count: number, startMs: number | null): void => {
-    if (atMs >= 200_000) waitsMs.push(startMs! - atMs);
-  };
-  const result = simulateWorkload(PRESETS['unlike-agents']!(), { engine, seed: 1, policy: 'durations', onTasks });
+for (const policy of ['demand', 'durations'] as const) {
+  test(`on unlike agents with the policy ${policy}, tasks no longer wait once those from the calm start have ended`, () => {
+    const waitsMs: number[] = [];
+    const onTasks = ({ atMs }: TaskBatch, _count: number, startMs: number | null): void => {
+      if (atMs >= 200_000) waitsMs.push(startMs! - atMs);
+    };
+    const result = simulateWorkload(PRESETS['unlike-agents']!(), { engine, seed: 1, policy, onTasks });
 
-  assert.equal(result.ended, result.submitted);
-  assert.ok(waitsMs.length > 7000, `${waitsMs.length} tasks`);
-  assert.ok(waitsMs.reduce((sum, waitMs) => sum + waitMs, 0) / waitsMs.length < 1500);
-});
+    assert.equal(result.ended, result.submitted);
+    assert.ok(waitsMs.length > 7000, `${waitsMs.length} tasks`);
+    assert.ok(waitsMs.reduce((sum, waitMs) => sum + waitMs, 0) / waitsMs.length < 1500);
+  });
+}

@@ -49,6 +49,12 @@ export class SteeringCalls {
     return pending && pendingAll;
   }
 
+  /** Whether stated demand has agents of several families to choose from, and no request waits for a planned start. */
+  get mayMatchLater(): boolean {
+    const { families, scheduler } = this.currentState();
+    return families.areSeveral && scheduler.queues.waiting.size === 0;
+  }
+
   get nextExpiryMs(): number {
     return nextExpiryMs(this.currentState());
   }

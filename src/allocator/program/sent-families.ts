@@ -28,6 +28,8 @@ export class SentFamilies {
   areNeeded = false;
   /** Whether agents have been added, removed or changed since the families were last sent. */
   isStale = true;
+  /** Whether the agents had several families when these were last sent. */
+  areSeveral = false;
   /** The program to which the families were sent. `sent` has the family that it was given for each agent. */
   private program: EngineProgram | null = null;
   private sent = new Int32Array(0);
@@ -43,7 +45,8 @@ export class SentFamilies {
     const families = new Families(new Map(groups.map(({ size, indexes }) => [size, indexes.length])));
     const cpusKind = encoding.kindIfKnown('cpus');
     const memKind = encoding.kindIfKnown('mem');
-    if (families.ratios.length < 2 || cpusKind === undefined || memKind === undefined) {
+    this.areSeveral = families.ratios.length > 1;
+    if (!this.areSeveral || cpusKind === undefined || memKind === undefined) {
       program.setFamilies(0, 0, []);
       return;
     }

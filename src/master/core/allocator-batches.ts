@@ -77,6 +77,11 @@ export class AllocatorBatches {
     return this.allocator.allowsHostname(hostname);
   }
 
+  /** Reads the allocator without a flush, so that releases stay together. */
+  get mayMatchLater(): boolean {
+    return this.allocator.steering.mayMatchLater;
+  }
+
   /** Releases the resources of `count` equal tasks. */
   release(frameworkId: FrameworkId, agentId: AgentId, role: string, resources: Resources, count: number): void {
     const last = this.releases.at(-1);

@@ -2,9 +2,7 @@
 import type { AuditDetails } from '../../base/audit.js';
 import type { LinkId, LogFields } from '../../base/core.js';
 import type { AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
-import type { AgentId } from '../../protocol/schema/schema.js';
 import type { MasterEffect } from './events.js';
-import { noteFreed } from './flow/responses.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 
 /** Sends an event to a framework, if it is connected. */
@@ -61,18 +59,6 @@ export function drop(
   effects: MasterEffect[],
 ): void {
   warn(effects, `dropping ${call}`, { framework: framework.id, reason });
-}
-
-/**
- * Notes that resources were released on the agent. If `reofferIntervalMs` is set, also schedules an extra allocation
- * run to offer them, at least that long after the previous run.
- */
-export function reoffer(state: MasterState, agentId: AgentId): void {
-  noteFreed(state, agentId);
-
-  const { reofferIntervalMs } = state.settings;
-  if (reofferIntervalMs === undefined || state.reofferAtMs !== Infinity) return;
-  state.reofferAtMs = Math.max(state.nowMs, state.allocatedMs + reofferIntervalMs);
 }
 
 /** Sets the timer for the next allocation run, whether that run is periodic or triggered by a change. */

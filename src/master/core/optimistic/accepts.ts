@@ -14,7 +14,8 @@ import { newAcceptance, performAccept, refuseAll, refuseOperations, tasksOf } fr
 import { lastingFromNow } from '../offers/filters.js';
 import { findOffer, resourcesIn } from '../offers/offer-table.js';
 import { discardOffer, rescindOptimistically } from '../offers/offers.js';
-import { reoffer, warn } from '../send.js';
+import { reoffer } from '../offers/reoffer.js';
+import { warn } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { armOptimistic } from './exclusivity.js';
 import { explainMisfits, type Fit, fitOperations, type Free } from './fit.js';

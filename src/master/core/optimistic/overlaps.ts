@@ -17,7 +17,7 @@ import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import { transition } from '../flow/client-state.js';
 import { fitsTask, heldOptimistically, openOffersOf, resourcesIn } from '../offers/offer-table.js';
-import { reoffer } from '../send.js';
+import { reoffer } from '../offers/reoffer.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
 type Grantee = Pick<Offer, 'framework' | 'agent' | 'role'>;

@@ -7,7 +7,7 @@ import { REVIEW_MS, STALL_MS } from '../flow/constants.js';
 import { noteUnused } from '../flow/responses.js';
 import { addOptimistic } from '../offers/offer-table.js';
 import { discardOffer, rescindOptimistically } from '../offers/offers.js';
-import { reoffer } from '../send.js';
+import { reoffer } from '../offers/reoffer.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterState, Offer } from '../state.js';
 import { type CallHandler, retryAccepts } from './accepts.js';

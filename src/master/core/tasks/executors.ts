@@ -6,7 +6,8 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
-import { reoffer, toAgent, toFramework, warn } from '../send.js';
+import { reoffer } from '../offers/reoffer.js';
+import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
 import { countUse } from '../usage.js';
 

@@ -15,7 +15,7 @@ import { evictOldest } from '../history.js';
 import { noteTask } from '../flow/responses.js';
 import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
-import { reoffer } from '../send.js';
+import { reofferAfter } from '../offers/reoffer.js';
 import { countTerminated } from './master-statuses.js';
 import { clearUpdateUuid } from './update-uuid.js';
 import { toResources } from '../validation/resources.js';
@@ -223,7 +223,7 @@ export function countUpdates(
   if (hasReleasedResources(before) || !hasReleasedResources(next)) return;
   if (agent !== null) countUse(state, task, -count);
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
-  reoffer(state, task.agentId);
+  reofferAfter(state, task);
   countTerminated(state, framework, next, count);
   // Count the status's reason only if this status ended the task. It may be an older one: an agent can still be
   // delivering TASK_RUNNING (`status`) when it reports that the latest state is TASK_FAILED (`next`).
