@@ -59,9 +59,11 @@ double FamilyTable::ratioOf(const TaskRequest& request) const {
   return cpus == 0 ? HIGHEST_RATIO : mem / cpus;
 }
 
-int FamilyTable::next(double ratio, int previous) const {
+int FamilyTable::next(const TaskRequest& request, int previous) const {
+  const double ratio = ratioOf(request);
   int nearest = NO_FAMILY;
   for (int family = 0; family < count(); family++) {
+    if (!mayFit(family, request)) continue;
     if (previous != NO_FAMILY && !isBefore(previous, family, ratio)) continue;
     if (nearest == NO_FAMILY || isBefore(family, nearest, ratio)) nearest = family;
   }

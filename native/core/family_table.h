@@ -46,16 +46,18 @@ class FamilyTable {
   /** Forgets the bounds. Call `noteFree` next, for all agents that have something. */
   void forgetFree();
 
-  /** False only if a task of the request fits on no agent of the family. */
-  bool mayFit(int family, const TaskRequest& request) const;
-
   /** As `ratioOf` in src/allocator/agents/families.ts. */
   double ratioOf(const TaskRequest& request) const;
 
-  /** The family that a task with this ratio tries after `previous` (`NO_FAMILY`: first); `NO_FAMILY` after the last. */
-  int next(double ratio, int previous) const;
+  /**
+   * The family that the request tries after `previous` (`NO_FAMILY`: first); `NO_FAMILY` after the last. Families in
+   * which it cannot fit are left out.
+   */
+  int next(const TaskRequest& request, int previous) const;
 
  private:
+  /** False only if a task of the request fits on no agent of the family. */
+  bool mayFit(int family, const TaskRequest& request) const;
   bool isBefore(int one, int other, double ratio) const;
   size_t index(int family) const { return static_cast<size_t>(family) * kinds_; }
 

@@ -82,6 +82,7 @@ void Matching::begin(int stage, int firstAgent) {
   tasks_.clear();
   if (!kept.empty()) kept = {};
   if (!leftPieces_.empty()) leftPieces_ = {};
+  if (!portOwners_.empty()) portOwners_ = {};
   sides_.assign(tables_.agents.families.list.size(), 0);
 
   for (const int32_t client : searchers_) searches_[client] = {};
@@ -160,20 +161,28 @@ bool Matching::takesAgent(Search& search) {
   return false;
 }
 
+/** A request with ports first tries the agents whose ports it can have in this cycle, and then all. */
 bool Matching::placesTask(Search& search, const TaskRequest& request) {
-  const FamilyTable& families = tables_.agents.families;
-  const double ratio = families.ratioOf(request);
-  if (search.family == NO_FAMILY) enterNextFamily(search, ratio);
+  if (search.family == NO_FAMILY) search.seeksFreePorts = needsPorts(request);
+  if (placesInTurn(search, request)) return true;
+  if (!search.seeksFreePorts) return false;
+
+  search.seeksFreePorts = false;
+  return placesInTurn(search, request);
+}
+
+bool Matching::placesInTurn(Search& search, const TaskRequest& request) {
+  if (search.family == NO_FAMILY) enterNextFamily(search, request);
 
   while (search.family != NO_FAMILY && mayReachAny()) {
-    if (search.family < 0 ? placesInList(search, request, false) : placesInFamily(search, request, ratio)) return true;
-    enterNextFamily(search, ratio);
+    if (search.family < 0 ? placesInList(search, request, false) : placesInFamily(search, request)) return true;
+    enterNextFamily(search, request);
   }
   return false;
 }
 
 /** A request tries the reservations of its role, and then the families; after a decline, all agents instead. */
-void Matching::enterNextFamily(Search& search, double ratio) const {
+void Matching::enterNextFamily(Search& search, const TaskRequest& request) const {
   search.untouchedAt = 0;
   search.anyAt = 0;
 
@@ -184,8 +193,20 @@ void Matching::enterNextFamily(Search& search, double ratio) const {
   } else if (tables_.demands.declined.contains(search.client)) {
     search.family = ALL_FAMILIES;
   } else {
-    search.family = tables_.agents.families.next(ratio, std::max(search.family, NO_FAMILY));
+    search.family = tables_.agents.families.next(request, std::max(search.family, NO_FAMILY));
   }
+}
+
+/** Whether the request needs ports, or another resource that is offered whole. */
+bool Matching::needsPorts(const TaskRequest& request) const {
+  const AgentTable& agents = tables_.agents;
+  return std::ranges::any_of(request.entries,
+                             [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] != 0; });
+}
+
+bool Matching::hasOtherPortOwner(int agent, int client) const {
+  const auto owner = portOwners_.find(agent);
+  return owner != portOwners_.end() && owner->second != client;
 }
 
 bool Matching::mayHaveReservations(int client) const {
@@ -205,13 +226,14 @@ bool Matching::hasReservation(int client, const TaskRequest& request, int agent)
   });
 }
 
-bool Matching::placesInFamily(Search& search, const TaskRequest& request, double ratio) {
+bool Matching::placesInFamily(Search& search, const TaskRequest& request) {
   const FamilyTable& families = tables_.agents.families;
   const int family = search.family;
+  const double ratio = families.ratioOf(request);
   const double familyRatio = families.list[family].ratio;
   const int side = ratio < familyRatio ? LOWER_SIDE : ratio > familyRatio ? HIGHER_SIDE : 0;
   const int sides = fillsAgent(request, WIDE) ? BOTH_SIDES : sides_[family] | side;
-  if (!families.mayFit(family, request) || !placesInList(search, request, sides == BOTH_SIDES)) return false;
+  if (!placesInList(search, request, sides == BOTH_SIDES)) return false;
 
   sides_[family] = sides;
   return true;
@@ -227,7 +249,7 @@ bool Matching::fillsAgent(const TaskRequest& request, double tasks) const {
 /**
  * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps, if it can
  * fill that. But complementary tasks fill an agent only together, and wide ones need unused agents; so their families
- * share agents. Tasks with ports never do, since only one client gets an agent's ports.
+ * share agents.
  */
 bool Matching::placesInList(Search& search, const TaskRequest& request, bool isShared) {
   const AgentTable& agents = tables_.agents;
@@ -236,9 +258,7 @@ bool Matching::placesInList(Search& search, const TaskRequest& request, bool isS
   const bool isLastListed = last != NO_AGENT && (family < 0 || agents.families.of(last) == family);
   if (isLastListed && stepsOn(search, &request, last)) return true;
 
-  const auto isItem = [&agents](const TaskEntry& entry) { return agents.isNonScalar[entry.kind] != 0; };
-  const bool needsItems = std::ranges::any_of(request.entries, isItem);
-  const bool prefersUntouched = needsItems || (!isShared && fillsAgent(request, request.wanted - request.portion));
+  const bool prefersUntouched = !isShared && fillsAgent(request, request.wanted - request.portion);
   while (prefersUntouched && mayReachAny()) {
     const int agent = lists_.at(family, search.untouchedAt++);
     if (agent == NO_AGENT) break;
@@ -257,6 +277,7 @@ bool Matching::placesInList(Search& search, const TaskRequest& request, bool isS
 bool Matching::stepsOn(Search& search, const TaskRequest* request, int agent) {
   if (request != nullptr && !tables_.agents.hasRoomFor(agent, *request)) return false;
   if (!reach_.has(agent) || !visit_.isWanted(agent)) return false;
+  if (search.seeksFreePorts && hasOtherPortOwner(agent, search.client)) return false;
   if (search.family == RESERVED_AGENTS && !hasReservation(search.client, *request, agent)) return false;
 
   const int piece = pieceOn(search, agent);
@@ -269,6 +290,7 @@ bool Matching::stepsOn(Search& search, const TaskRequest* request, int agent) {
   if (piece != search.last && search.last != NO_PIECE)
     leftPieces_[keyOf(search.client, pieces_[search.last].agent)] = search.last;
   search.last = piece == NO_PIECE ? startPiece(search, agent) : piece;
+  if (search.seeksFreePorts) portOwners_[agent] = search.client;
   lists_.noteStep(agent);
   if (request != nullptr) tasks_[pieces_[search.last].tasksAt + search.request] += visit_.taskCut.tasks[search.request];
   return true;

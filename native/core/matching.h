@@ -52,13 +52,16 @@ class Matching {
     size_t tasksAt;
   };
 
-  /** Where a client looks for its next step. Nothing becomes free in a dry run, so a search never goes back. */
+  /** Where a client looks for its next step. Nothing becomes free in a dry run, so a search goes back only for ports.
+   */
   struct Search {
     /** -1 until the client is the first in the order. */
     int client = -1;
     /** The position of the request in the demand, and the family that it tries. */
     size_t request = 0;
     int family = NO_FAMILY;
+    /** Whether it passes the agents whose ports another client has got. If none is left, it starts again. */
+    bool seeksFreePorts = false;
     /** The next positions in the family's list: among the agents without steps, and among all. */
     size_t untouchedAt = 0;
     size_t anyAt = 0;
@@ -78,10 +81,13 @@ class Matching {
   bool takesStep(Search& search);
   bool takesAgent(Search& search);
   bool placesTask(Search& search, const TaskRequest& request);
-  void enterNextFamily(Search& search, double ratio) const;
+  bool placesInTurn(Search& search, const TaskRequest& request);
+  void enterNextFamily(Search& search, const TaskRequest& request) const;
+  bool needsPorts(const TaskRequest& request) const;
+  bool hasOtherPortOwner(int agent, int client) const;
   bool mayHaveReservations(int client) const;
   bool hasReservation(int client, const TaskRequest& request, int agent) const;
-  bool placesInFamily(Search& search, const TaskRequest& request, double ratio);
+  bool placesInFamily(Search& search, const TaskRequest& request);
   bool fillsAgent(const TaskRequest& request, double tasks) const;
   bool placesInList(Search& search, const TaskRequest& request, bool isShared);
   bool mayReachAny() const { return reach_.isEverywhere || reach_.agents.size() > 0; }
@@ -105,6 +111,8 @@ class Matching {
   std::vector<double> tasks_;
   /** The pieces that their client has left, by client and agent. */
   std::unordered_map<uint64_t, int> leftPieces_;
+  /** The client that gets an agent's ports, and its other resources that are offered whole. */
+  std::unordered_map<int, int> portOwners_;
   /** For each family, the sides of its ratio on which its tasks have been. */
   std::vector<int> sides_;
   int stage_ = 2;

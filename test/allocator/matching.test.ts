@@ -148,6 +148,13 @@ for (const { name, factory } of ENGINES) {
     assert.deepEqual(one.tasks(), [4, 4, 0, 4]);
   });
 
+  test(`tasks take the ports of another family instead of waiting for those of their own (${name})`, () => {
+    const agents = agentsOf([2, `${MANY_CPUS};ports:[1-100]`], [2, `${MUCH_MEMORY};ports:[1-100]`]);
+    const services = times(4, (i) => ({ role: `r${i}`, task: { ...BUILDS.task, ports: 1 }, count: 2 }));
+
+    assert.deepEqual(cluster(agents, ...services, BUILDS).tasks(), [2, 2, 2, 2, 32]);
+  });
+
   test(`small tasks leave whole agents for wide ones (${name})`, () => {
     const wide = { role: 'wide', task: { cpus: 48, mem: 98304 } };
     const small = times(4, (i) => ({ role: `r${i}`, task: { cpus: 1, mem: 2048 } }));

@@ -28,6 +28,7 @@ export function areFamiliesInUse(cycle): boolean {
 export class Matching {
   private readonly pieces = [];
   private readonly searches = new Map();
+  private readonly portOwners = new Map();
   /** The families of each tier: the usual agents, the rare and large ones, and those with GPUs. */
   private readonly tiers;
   private steps = 0;
@@ -96,12 +97,15 @@ export class Matching {
     const families = framework.declinedRoles.has(role)
       ? [all]
       : this.tiers.flatMap((tier) => nearestFamilies(tier, task));
-    return [reserved, ...families].map((family) => ({
-      family,
-      ratio,
-      untouched: [...family.agents],
-      any: [...family.agents],
-    }));
+
+    // A request with ports tries the groups twice: first only the agents whose ports no other client has got.
+    const hasPorts = (agent) =>
+      agent.total.lots.some(({ descriptor }) => descriptor.type !== 'SCALAR' && resources.has(descriptor.name));
+    const laps = this.cycle.state.agentsInOrder().some(hasPorts) ? [true, false] : [false];
+    const placeOf = (family, seeksFreePorts) => {
+      return { family, ratio, seeksFreePorts, untouched: [...family.agents], any: [...family.agents] };
+    };
+    return laps.flatMap((lap) => [reserved, ...families].map((family) => placeOf(family, lap)));
   }
 
   private takeAgent(search) {
@@ -132,17 +136,20 @@ export class Matching {
     );
   }
 
-  private placeInFamily(search, request, { family, ratio, untouched, any }, most, left) {
-    const stepOn = (agent) => family.admits?.(agent) !== false && this.stepOn(search, agent, most);
+  private placeInFamily(search, request, { family, ratio, seeksFreePorts, untouched, any }, most, left) {
+    const stepOn = (agent) => {
+      if (seeksFreePorts && (this.portOwners.get(agent) ?? search) !== search) return false;
+      if (family.admits?.(agent) === false || !this.stepOn(search, agent, most)) return false;
+
+      if (seeksFreePorts) this.portOwners.set(agent, search);
+      return true;
+    };
     if (family.agents.includes(search.last) && stepOn(search.last)) return true;
 
     const ratios = [ratio, ...family.taskRatios];
     const areComplementary = ratios.some((one) => one < family.ratio) && ratios.some((one) => one > family.ratio);
-    const needsItems = (agent) =>
-      agent.total.lots.some(({ descriptor }) => descriptor.type !== 'SCALAR' && request.resources.has(descriptor.name));
     const isShared = family.isFamily && (areComplementary || family.hasWide || this.fillsAgent(request, 3));
-    const prefersUntouched =
-      this.cycle.state.agentsInOrder().some(needsItems) || (!isShared && this.fillsAgent(request, left));
+    const prefersUntouched = !isShared && this.fillsAgent(request, left);
     while (untouched.length > 0 && prefersUntouched) {
       const agent = untouched.shift();
       if (!this.pieces.some((piece) => piece.agent === agent) && stepOn(agent)) return true;

@@ -57,7 +57,7 @@ export class FamilyTable {
   }
 
   /** False only if a task of the request fits on no agent of the family. */
-  mayFit(family: number, { entries }: EngineRequest): boolean {
+  private mayFit(family: number, { entries }: EngineRequest): boolean {
     for (const { kind, amount } of entries) if (this.mostFree[family * this.kinds + kind]! < amount) return false;
     return true;
   }
@@ -66,10 +66,15 @@ export class FamilyTable {
     return ratioOf({ cpus: needOf(request, this.cpusKind), mem: needOf(request, this.memKind) });
   }
 
-  /** The family that a task with this ratio tries after `previous` (`NO_FAMILY`: first); `NO_FAMILY` after the last. */
-  next(ratio: number, previous: number): number {
+  /**
+   * The family that the request tries after `previous` (`NO_FAMILY`: first); `NO_FAMILY` after the last. Families in
+   * which it cannot fit are left out.
+   */
+  next(request: EngineRequest, previous: number): number {
+    const ratio = this.ratioOf(request);
     let next = NO_FAMILY;
     for (let family = 0; family < this.list.length; family++) {
+      if (!this.mayFit(family, request)) continue;
       if (previous !== NO_FAMILY && !this.isBefore(previous, family, ratio)) continue;
       if (next === NO_FAMILY || this.isBefore(family, next, ratio)) next = family;
     }

@@ -38,12 +38,14 @@ interface Piece {
   readonly tasks: number[];
 }
 
-/** Where a client looks for its next step. Nothing becomes free in a dry run, so a search never goes back. */
+/** Where a client looks for its next step. Nothing becomes free in a dry run, so a search goes back only for ports. */
 interface Search {
   readonly client: number;
   /** The position of the request in the demand, and the family that it tries. */
   request: number;
   family: number;
+  /** Whether it passes the agents whose ports another client has got. If none is left, it starts again. */
+  seeksFreePorts: boolean;
   /** The next positions in the family's list: among the agents without steps, and among all. */
   untouchedAt: number;
   anyAt: number;
@@ -69,6 +71,8 @@ export class Matching {
   private readonly pieces: Piece[] = [];
   /** The pieces that their client has left, by client and agent. */
   private readonly leftPieces = new Map<number, Piece>();
+  /** The client that gets an agent's ports, and its other resources that are offered whole. */
+  private readonly portOwners = new Map<number, number>();
   /** For each family, the sides of its ratio on which its tasks have been. */
   private readonly sides: number[] = [];
   private stage = 2;
@@ -132,6 +136,7 @@ export class Matching {
     while (this.pieces.length > 0) this.pieces.pop();
     if (this.kept.size > 0) this.kept.clear();
     if (this.leftPieces.size > 0) this.leftPieces.clear();
+    if (this.portOwners.size > 0) this.portOwners.clear();
     for (let family = 0; family < this.tables.agents.families.list.length; family++) this.sides[family] = 0;
 
     while (this.searchers.length > 0) this.searches[this.searchers.pop()!] = null;
@@ -177,6 +182,7 @@ export class Matching {
       client,
       request: 0,
       family: NO_FAMILY,
+      seeksFreePorts: false,
       untouchedAt: 0,
       anyAt: 0,
       pieces: 0,
@@ -222,22 +228,29 @@ export class Matching {
     return false;
   }
 
+  /** A request with ports first tries the agents whose ports it can have in this cycle, and then all. */
   private placesTask(search: Search, request: EngineRequest): boolean {
-    const { families } = this.tables.agents;
-    const ratio = families.ratioOf(request);
-    if (search.family === NO_FAMILY) this.enterNextFamily(search, ratio);
+    if (search.family === NO_FAMILY) search.seeksFreePorts = this.needsPorts(request);
+    if (this.placesInTurn(search, request)) return true;
+    if (!search.seeksFreePorts) return false;
+
+    search.seeksFreePorts = false;
+    return this.placesInTurn(search, request);
+  }
+
+  private placesInTurn(search: Search, request: EngineRequest): boolean {
+    if (search.family === NO_FAMILY) this.enterNextFamily(search, request);
 
     while (search.family !== NO_FAMILY && this.mayReachAny()) {
       const { family } = search;
-      if (family < 0 ? this.placesInList(search, request, false) : this.placesInFamily(search, request, ratio))
-        return true;
-      this.enterNextFamily(search, ratio);
+      if (family < 0 ? this.placesInList(search, request, false) : this.placesInFamily(search, request)) return true;
+      this.enterNextFamily(search, request);
     }
     return false;
   }
 
   /** A request tries the reservations of its role, and then the families; after a decline, all agents instead. */
-  private enterNextFamily(search: Search, ratio: number): void {
+  private enterNextFamily(search: Search, request: EngineRequest): void {
     const { agents, demands } = this.tables;
     const { client, family } = search;
     search.untouchedAt = 0;
@@ -246,7 +259,13 @@ export class Matching {
     if (family === NO_FAMILY && this.mayHaveReservations(client)) search.family = RESERVED_AGENTS;
     else if (family === ALL_FAMILIES) search.family = NO_FAMILY;
     else if (demands.declined.has(client)) search.family = ALL_FAMILIES;
-    else search.family = agents.families.next(ratio, Math.max(family, NO_FAMILY));
+    else search.family = agents.families.next(request, Math.max(family, NO_FAMILY));
+  }
+
+  /** Whether the request needs ports, or another resource that is offered whole. */
+  private needsPorts({ entries }: EngineRequest): boolean {
+    for (const { kind } of entries) if (this.tables.agents.isNonScalar[kind] === 1) return true;
+    return false;
   }
 
   private mayHaveReservations(client: number): boolean {
@@ -266,13 +285,14 @@ export class Matching {
     });
   }
 
-  private placesInFamily(search: Search, request: EngineRequest, ratio: number): boolean {
+  private placesInFamily(search: Search, request: EngineRequest): boolean {
     const { families } = this.tables.agents;
     const { family } = search;
+    const ratio = families.ratioOf(request);
     const familyRatio = families.list[family]!.ratio;
     const side = ratio < familyRatio ? Side.LOWER : ratio > familyRatio ? Side.HIGHER : 0;
     const sides = this.fillsAgent(request, WIDE) ? Side.BOTH : this.sides[family]! | side;
-    if (!families.mayFit(family, request) || !this.placesInList(search, request, sides === Side.BOTH)) return false;
+    if (!this.placesInList(search, request, sides === Side.BOTH)) return false;
 
     this.sides[family] = sides;
     return true;
@@ -288,7 +308,7 @@ export class Matching {
   /**
    * Each client on an agent costs an offer. So a client stays on its agent, and then prefers one without steps, if it can
    * fill that. But complementary tasks fill an agent only together, and wide ones need unused agents; so their families
-   * share agents. Tasks with ports never do, since only one client gets an agent's ports.
+   * share agents.
    */
   private placesInList(search: Search, request: EngineRequest, isShared: boolean): boolean {
     const { agents } = this.tables;
@@ -296,8 +316,7 @@ export class Matching {
     const isLastListed = last !== null && (family < 0 || agents.families.of(last.agent) === family);
     if (isLastListed && this.stepsOn(search, request, last.agent)) return true;
 
-    const needsItems = request.entries.some(({ kind }) => agents.isNonScalar[kind] === 1);
-    const prefersUntouched = needsItems || (!isShared && this.fillsAgent(request, request.wanted - request.portion));
+    const prefersUntouched = !isShared && this.fillsAgent(request, request.wanted - request.portion);
     while (prefersUntouched && this.mayReachAny()) {
       const agent = this.lists.at(family, search.untouchedAt++);
       if (agent === NO_AGENT) break;
@@ -322,6 +341,7 @@ export class Matching {
     const { client, last } = search;
     if (request !== null && !agents.hasRoomFor(agent, request)) return false;
     if (!this.reach.has(agent) || !this.visit.isWanted(agent)) return false;
+    if (search.seeksFreePorts && (this.portOwners.get(agent) ?? client) !== client) return false;
     if (search.family === RESERVED_AGENTS && !this.hasReservation(client, request!, agent)) return false;
 
     const piece = last?.agent === agent ? last : this.leftPieces.get(client * AGENTS + agent);
@@ -333,6 +353,7 @@ export class Matching {
 
     if (last !== null && piece !== last) this.leftPieces.set(client * AGENTS + last.agent, last);
     search.last = piece ?? this.startPiece(search, agent);
+    if (search.seeksFreePorts) this.portOwners.set(agent, client);
     this.lists.noteStep(agent);
     if (request !== null) search.last.tasks[search.request]! += this.visit.taskCut.tasks[search.request]!;
     return true;
