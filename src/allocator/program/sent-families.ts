@@ -1,7 +1,7 @@
 /** Sends the agents' families to the engine. This reads all agents, so it is put off until a client states demand. */
-import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns } from '../agents/agent-columns.js';
 import { type AgentSize, Families } from '../agents/families.js';
+import { SizeGroups } from '../agents/size-groups.js';
 import type { EngineFamily } from '../engine/family-table.js';
 import { grown } from '../engine/grown.js';
 import type { Encoding } from './encoding.js';
@@ -9,12 +9,6 @@ import type { EngineProgram } from './program.js';
 
 /** A task tries all families of a tier before those of the next one. */
 const Tier = { USUAL: 0, RARE_AND_LARGE: 1, WITH_GPUS: 2 } as const;
-
-/** The agents that have the same total. */
-interface EqualAgents {
-  readonly size: AgentSize;
-  readonly indexes: number[];
-}
 
 /** The part of the allocator's state used here. */
 interface Cluster {
@@ -30,6 +24,7 @@ export class SentFamilies {
   isStale = true;
   /** Whether the agents had several families when these were last sent. */
   areSeveral = false;
+  private readonly groups = new SizeGroups();
   /** The program to which the families were sent. `sent` has the family that it was given for each agent. */
   private program: EngineProgram | null = null;
   private sent = new Int32Array(0);
@@ -41,8 +36,9 @@ export class SentFamilies {
     this.program = program;
     this.isStale = false;
 
-    const groups = groupByTotal(agents);
-    const families = new Families(new Map(groups.map(({ size, indexes }) => [size, indexes.length])));
+    this.groups.update(agents);
+    const groups = [...this.groups.byKey.values()];
+    const families = new Families(new Map(groups.map(({ size, count }) => [size, count])));
     const cpusKind = encoding.kindIfKnown('cpus');
     const memKind = encoding.kindIfKnown('mem');
     this.areSeveral = families.ratios.length > 1;
@@ -60,13 +56,17 @@ export class SentFamilies {
     });
 
     program.setFamilies(cpusKind, memKind, list);
-    groups.forEach(({ indexes }, at) => this.assign(program, indexes, usedKeys.indexOf(keys[at]!)));
+    groups.forEach((group, at) => (group.family = usedKeys.indexOf(keys[at]!)));
+    this.sendChanged(program);
   }
 
-  private assign(program: EngineProgram, indexes: readonly number[], family: number): void {
-    for (const index of indexes) {
-      if (index >= this.sent.length) this.sent = grown(Int32Array, this.sent, 2 * index + 64);
-      if (this.sent[index] === family) continue;
+  private sendChanged(program: EngineProgram): void {
+    const { ofAgents } = this.groups;
+    if (ofAgents.length > this.sent.length) this.sent = grown(Int32Array, this.sent, 2 * ofAgents.length);
+
+    for (let index = 0; index < ofAgents.length; index++) {
+      const family = ofAgents[index]?.family;
+      if (family === undefined || family === this.sent[index]) continue;
 
       program.setAgentFamily(index, family);
       this.sent[index] = family;
@@ -77,24 +77,4 @@ export class SentFamilies {
 function tierOf(families: Families, size: AgentSize): number {
   if (size.hasGpus) return Tier.WITH_GPUS;
   return families.isRareAndLarge(size) ? Tier.RARE_AND_LARGE : Tier.USUAL;
-}
-
-function groupByTotal(agents: AgentColumns): EqualAgents[] {
-  const groups = new Map<Resources, EqualAgents>();
-  for (const index of agents.indexes()) {
-    const { total } = agents.profiles[index]!;
-    let group = groups.get(total);
-    if (group === undefined) {
-      group = { size: sizeOf(total), indexes: [] };
-      groups.set(total, group);
-    }
-    group.indexes.push(index);
-  }
-  return [...groups.values()];
-}
-
-/** Returns an agent's size without its revocable cpus and memory, because stated demand never gets those. */
-function sizeOf(total: Resources): AgentSize {
-  const firm = total.nonRevocable();
-  return { cpus: firm.get('cpus'), mem: firm.get('mem'), hasGpus: total.get('gpus') > 0 };
 }
