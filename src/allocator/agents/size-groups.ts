@@ -5,7 +5,6 @@ import type { AgentSize } from './families.js';
 
 /** The agents that have the same size. */
 export interface SizeGroup {
-  readonly key: string;
   readonly size: AgentSize;
   count: number;
   /** The number of their family in the engine. */
@@ -22,24 +21,27 @@ export class SizeGroups {
   /** Follows the changes of the agents since the last call. An unchanged agent costs one comparison. */
   update({ all, profiles }: AgentColumns): void {
     const { ofAgents, totals } = this;
-    const end = Math.max(profiles.length, totals.length);
-    for (let index = 0; index < end; index++) {
+    const byTotal = new Map<Resources, SizeGroup>();
+
+    for (let index = 0; index < Math.max(profiles.length, totals.length); index++) {
       const total = all.has(index) ? profiles[index]!.total : null;
       if (totals[index] === total) continue;
 
-      this.leave(ofAgents[index] ?? null);
+      const before = ofAgents[index] ?? null;
+      if (before !== null) before.count--;
       totals[index] = total;
-      ofAgents[index] = total === null ? null : this.join(index, total);
+      ofAgents[index] = total === null ? null : this.join(total, byTotal);
     }
+
+    for (const [key, { count }] of this.byKey) if (count === 0) this.byKey.delete(key);
   }
 
-  private leave(group: SizeGroup | null): void {
-    if (group !== null && --group.count === 0) this.byKey.delete(group.key);
-  }
+  /** Equal agents mostly share their total, so `byTotal` saves computing its size again. */
+  private join(total: Resources, byTotal: Map<Resources, SizeGroup>): SizeGroup {
+    const known = byTotal.get(total);
+    const group = known ?? this.groupFor(total);
+    if (known === undefined) byTotal.set(total, group);
 
-  /** Agents are often added in batches that share their total, so the previous agent is tried first. */
-  private join(index: number, total: Resources): SizeGroup {
-    const group = index > 0 && this.totals[index - 1] === total ? this.ofAgents[index - 1]! : this.groupFor(total);
     group.count++;
     return group;
   }
@@ -50,7 +52,7 @@ export class SizeGroups {
     const size = { cpus: firm.get('cpus'), mem: firm.get('mem'), hasGpus: total.get('gpus') > 0 };
     const key = `${size.cpus} ${size.mem} ${size.hasGpus}`;
 
-    const group = this.byKey.get(key) ?? { key, size, count: 0, family: 0 };
+    const group = this.byKey.get(key) ?? { size, count: 0, family: 0 };
     this.byKey.set(key, group);
     return group;
   }
