@@ -58,7 +58,7 @@ const MAX_COMPARISONS = 1_000_000;
 const OUTSIDE = 0.05;
 /**
  * The factor that widens the predicted interval, because the future may differ from the past: 30 to 60 s becomes 20 to
- * 90 s. About nine of ten real waits fall into the widened interval (docs/comparisons.md).
+ * 90 s. `mete sim --forecasts` measures how many real waits fall into the widened interval.
  */
 const MARGIN = 1.5;
 
