@@ -176,6 +176,7 @@ METE_NOINLINE METE_FLATTEN void Cycle::visitAgents(int first, double run, int st
   tables_.grants.records.reserve(candidates_.open().size());
   size_t vainVisits = 0;
   size_t narrowAt = VAIN_VISITS;
+  prefetchLists(first);
   for (int agent = first; agent >= 0; agent = isOver(stage) ? -1 : order_.next()) {
     if (isMatched_ && matching_.kept.contains(agent)) continue;
 
@@ -220,12 +221,10 @@ bool Cycle::isOver(int stage) const {
  */
 void Cycle::prefetchLater() const {
   const int first = order_.ahead(4 * PREFETCH_STEP);
-  if (first < 0) return;
+  if (first < 0) return prefetchLists(order_.nextOfWalk());
 
   const RefusalTable& refusals = tables_.refusals;
-  tables_.agents.prefetchAgent(first);
-  tables_.holdings.prefetchList(first);
-  refusals.prefetchList(first);
+  prefetchLists(first);
 
   const int second = order_.ahead(3 * PREFETCH_STEP);
   tables_.agents.prefetchValue(second);
@@ -234,6 +233,15 @@ void Cycle::prefetchLater() const {
 
   refusals.prefetchNewest(order_.ahead(2 * PREFETCH_STEP));
   refusals.prefetchNewestClients(order_.ahead(PREFETCH_STEP));
+}
+
+/** The first step of prefetching. Does nothing for the agent -1. */
+void Cycle::prefetchLists(int agent) const {
+  if (agent < 0) return;
+
+  tables_.agents.prefetchAgent(agent);
+  tables_.holdings.prefetchList(agent);
+  tables_.refusals.prefetchList(agent);
 }
 
 /** Whether another visit of an agent that was just visited may grant something, even if nothing else changes. */

@@ -49,6 +49,7 @@ class Cycle {
   void visitAgents(int first, double run, int stage);
   bool visitAgent(int agent, double run, int stage);
   void prefetchLater() const;
+  void prefetchLists(int agent) const;
   bool isFull() const { return mostGrants > 0 && tables_.grants.count() >= mostGrants; }
   bool isPermuted() const;
   bool isOver(int stage) const;

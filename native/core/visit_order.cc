@@ -26,7 +26,7 @@ constexpr size_t LISTED_PER_TRY = 48;
  */
 constexpr size_t SHORT_LIST = 512;
 /**
- * A walk cannot prefetch agents. So a list is faster once a walk has passed both this position and 1 / SPARSE of all
+ * A walk prefetches only one agent. So a list is faster once a walk has passed both this position and 1 / SPARSE of all
  * positions. The TypeScript engine keeps walking, with the same result.
  */
 constexpr uint32_t LONG_WALK = 8192;
@@ -60,6 +60,18 @@ int VisitOrder::next() {
     } else if (candidates_.atMost() == 0) {
       break;
     }
+  }
+  return -1;
+}
+
+int VisitOrder::nextOfWalk() const {
+  if (!isWalking_) return -1;
+
+  const AgentRanks& ranks = agents_.ranks[group_];
+  const Permutation& permutation = permutations_[group_];
+  for (uint32_t position = position_; position < permutation.length(); position++) {
+    const uint32_t rank = permutation.rankAt(position);
+    if (rank < ranks.size()) return ranks.agentAt[rank];
   }
   return -1;
 }

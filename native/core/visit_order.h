@@ -32,6 +32,9 @@ class VisitOrder {
   /** The agent that probably comes after `steps` others, or -1. REQUIRES: `next` has returned an agent. */
   int ahead(size_t steps) const { return isWalking_ ? -1 : lists_[group_].ahead(steps); }
 
+  /** The agent at the next position of a walk, which may be no candidate. Returns -1 if the order is a list. */
+  int nextOfWalk() const;
+
  private:
   int walk();
   void listRest();
