@@ -3,7 +3,7 @@
  * A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
  * share one call.
  */
-import type { Resources } from '../../resources/resources.js';
+import { Resources } from '../../resources/resources.js';
 import type { AllocatorState } from '../state.js';
 import { OfferColumns } from './offer-rows.js';
 
@@ -21,7 +21,10 @@ export class OpenRows {
     return offers;
   }
 
-  /** The open row that contains a return, if its client is active and states no demand; otherwise -1. */
+  /**
+   * The open row that contains a return, if its client is active and states no demand; otherwise -1. The arguments need
+   * not have been checked.
+   */
   find(frameworkId: string, agentId: string, role: string, resources: Resources): number {
     const { offers, state } = this;
     const row = this.rowOn(agentId);
@@ -30,7 +33,7 @@ export class OpenRows {
     if (!state.clients.hasNames(client.index, frameworkId, role)) return -1;
     if (state.clients.takesAll[client.index] === 0) return -1;
 
-    return offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
+    return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
   }
 
   private rowOn(agentId: string): number {
