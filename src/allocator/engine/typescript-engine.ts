@@ -52,11 +52,19 @@ export class TypeScriptEngine implements AllocationEngine {
     const agents = new AgentTable(options.kinds, values);
     const demands = new DemandTable();
     const output = new Output(values);
-    const booked = { forest, roles, agents, values, holdings: new HoldingTable(), holds: new SharedHolds(forest) };
+    const holdings = new HoldingTable();
+    const holds = new SharedHolds(forest);
+
+    // No spread here: V8 would give the tables of each engine their own hidden class, and compile the engine again.
     this.tables = {
-      ...booked,
+      forest,
+      roles,
+      agents,
+      values,
+      holdings,
+      holds,
       demands,
-      ledger: new Ledger(booked),
+      ledger: new Ledger({ forest, roles, agents, values, holdings, holds }),
       ready: new ReadyClients(forest, roles, demands),
       refusals: new RefusalTable(values),
       headroom: new QuotaHeadroom(roles, agents),
