@@ -32,7 +32,7 @@ function whyUndecided({ before, after, wasBusier }: Change): string {
   if (wasBusier) return 'the machine was busier than in the baseline';
   if (before.length + after.length === 2) return 'single runs do not show the noise';
   if (Math.min(before.length, after.length) === 1) return 'a single run does not show its noise';
-  return `the ${before.length} and ${after.length} runs vary too much`;
+  return `the ${before.length} and ${after.length} runs are too few for their noise`;
 }
 
 const ADVICE =

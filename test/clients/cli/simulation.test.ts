@@ -19,6 +19,7 @@ test('selects the kind of simulation by the first argument', async () => {
   assert.equal(scenario.out, readFileSync(new URL('test/scenarios/kill-races.txt', root), 'utf8'));
   const workload = await mete('sim', 'hdrf-starvation', '--until', '10secs');
   assert.match(workload.out, /^hdrf-starvation: 100 agents, 3 frameworks/);
+  assert.match(workload.err, /Only the first 10 s were simulated/);
   assert.match((await mete('sim', 'workload')).out, /\nmesos-mix +services/);
 });
 
@@ -160,14 +161,15 @@ test('accepts weights of parent roles; notes guarantees of roles without framewo
 test('with stated durations, jobs are slowed down less than with stated demand alone', async () => {
   const cluster = ['--agents', '10', '--roles', '4', '--frameworks', '4', '--load', '1', '--task-length', '20secs'];
   const jobs = ['--tasks', '600', '--max-job-tasks', '10', '--gangs', '0.5'];
-  const { out, code } = await mete('sim', 'synthetic', ...cluster, ...jobs, '--policy', 'demand,durations');
+  const command = ['sim', 'synthetic', ...cluster, ...jobs, '--policy', 'demand,durations'];
+  const { out, code } = await mete(...command);
   assert.equal(code, 0);
-  const [, table = ''] = out.split(/\npolicy +mean slowdown +mean wait +longest wait +of large jobs\n/);
-  const [demand, durations] = table
-    .split('\n')
-    .slice(1, 3)
-    .map((row) => Number(row.split(/ +/)[1]));
-  assert.ok(durations! < demand!, out);
+  assert.match(out, /\npolicy +mean slowdown +mean wait +longest wait +of large jobs\n/);
+
+  // The table rounds slowdowns to tenths.
+  const { results } = JSON.parse((await mete(...command, '--json', '-')).out);
+  const [demand, durations] = results.map((result) => result.jobs.all.meanSlowdown);
+  assert.ok(durations < demand, out);
   assert.doesNotMatch(out, /Unfinished/);
 });
 
