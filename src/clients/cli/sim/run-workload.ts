@@ -239,7 +239,8 @@ function simulatePolicies(
   const warnings = idle.map((option) => IDLE_SORTER_WARNINGS[option]);
   const allNotes = [...notes, ...notesOn(results)];
   const ofPreemption = noPreemption === undefined ? '' : `${preemptionAnswer(results[0]!, noPreemption[0]!)} `;
-  const limit = flags.until === undefined ? '' : ` Only the first ${valueText(flags.until, 'ms')} were simulated.`;
+  const { untilMs } = options;
+  const limit = untilMs === undefined ? '' : ` Only the first ${valueText(untilMs, 'ms')} were simulated.`;
   const answer = ofPreemption + simulationAnswer(results) + limit;
   printAnswer(answer, context);
   context.out(printResults(workload, results, allNotes, context.terminal));
