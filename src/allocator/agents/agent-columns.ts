@@ -32,8 +32,7 @@ export class AgentColumns {
   private lastProfile: AgentProfile | null = null;
   ordinals = new Float64Array(0);
   readonly records: (AgentRecord | undefined)[] = [];
-  /** For each agent, the number of the last run that offered it, and the row of its first offer in that run. */
-  offeredRun = new Float64Array(0);
+  /** For each agent, the row of its first offer in the last cycle that offered it. */
   firstOffer = new Int32Array(0);
 
   constructor(public ledger: EngineLedger) {}
@@ -105,7 +104,6 @@ export class AgentColumns {
     const size = Math.max(64, before * 2, count);
     this.ordinals = grown(Float64Array, this.ordinals, size);
     for (const column of [this.ids, this.hostnames, this.profiles, this.records]) column.length = size;
-    this.offeredRun = grown(Float64Array, this.offeredRun, size);
     this.firstOffer = grown(Int32Array, this.firstOffer, size);
   }
 
@@ -128,7 +126,6 @@ export class AgentColumns {
     this.removals++;
     this.ids[index] = '';
     this.records[index] = undefined;
-    this.offeredRun[index] = 0;
   }
 
   /** Returns the previous profile if it equals this one, so that consecutive equal agents share one object. */

@@ -28,6 +28,9 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
     const client = clients.records[grants[at + GrantField.CLIENT]!]!;
     const index = grants[at + GrantField.AGENT]!;
     const value = values[grants[at + GrantField.VALUE]!]!;
+
+    // This flag is usually in the CPU cache, and `firstOffer` is not.
+    const mayHaveRow = ledger.isUnchangedSinceGrant(index);
     ledger.noteGrant(index);
     scheduler.touchAgent(index);
     useRoom(client);
@@ -45,7 +48,12 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
         mayReachGang.add(client);
       }
     }
-    mergeOffer(state, index, client, value, offers, laterRows);
+
+    if (mayHaveRow && hasRowSince(firstRow, index, agents.firstOffer[index]!, offers)) {
+      mergeOffer(state, index, client, value, offers, laterRows);
+    } else {
+      agents.firstOffer[index] = offers.add(index, client, value);
+    }
   }
 
   offers.nameAgents(firstRow, agents.ids);
@@ -62,21 +70,20 @@ function useRoom(client: Client): void {
   else if (client.room === 0) client.overdraft--;
 }
 
-/** Adds a grant to the offers. Grants of the same agent to the same client in one cycle merge into one offer. */
+/** Whether the agent's recorded row is one of this cycle, and not left from an earlier one. */
+function hasRowSince(firstRow: number, agent: number, row: number, offers: OfferColumns): boolean {
+  return row >= firstRow && row < offers.count && offers.agents[row] === agent;
+}
+
+/** Adds a further grant of an agent. Its grants to the same client in one cycle merge into one offer. */
 function mergeOffer(
-  { agents: { offeredRun, firstOffer }, run }: AllocatorState,
+  { agents: { firstOffer } }: AllocatorState,
   index: number,
   client: Client,
   value: OfferedValue,
   offers: OfferColumns,
   laterRows: RowsByAgent,
 ): void {
-  if (offeredRun[index] !== run) {
-    offeredRun[index] = run;
-    firstOffer[index] = offers.add(index, client, value);
-    return;
-  }
-
   const later = laterRows.get(index) ?? [];
   const own = [firstOffer[index]!, ...later].find((row) => offers.clients[row] === client);
   if (own === undefined) laterRows.set(index, [...later, offers.add(index, client, value)]);
