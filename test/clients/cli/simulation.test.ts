@@ -19,7 +19,7 @@ test('selects the kind of simulation by the first argument', async () => {
   assert.equal(scenario.out, readFileSync(new URL('test/scenarios/kill-races.txt', root), 'utf8'));
   const workload = await mete('sim', 'hdrf-starvation', '--until', '10secs');
   assert.match(workload.out, /^hdrf-starvation: 100 agents, 3 frameworks/);
-  assert.match(workload.err, /Only the first 10 s were simulated/);
+  assert.match(workload.err, /The simulation was limited to 10 s/);
   assert.match((await mete('sim', 'workload')).out, /\nmesos-mix +services/);
 });
 

@@ -240,7 +240,7 @@ function simulatePolicies(
   const allNotes = [...notes, ...notesOn(results)];
   const ofPreemption = noPreemption === undefined ? '' : `${preemptionAnswer(results[0]!, noPreemption[0]!)} `;
   const { untilMs } = options;
-  const limit = untilMs === undefined ? '' : ` Only the first ${valueText(untilMs, 'ms')} were simulated.`;
+  const limit = untilMs === undefined ? '' : ` The simulation was limited to ${valueText(untilMs, 'ms')}.`;
   const answer = ofPreemption + simulationAnswer(results) + limit;
   printAnswer(answer, context);
   context.out(printResults(workload, results, allNotes, context.terminal));
