@@ -83,13 +83,22 @@ test('valid programs have every operation, and releases with every verdict', (t)
   assert.deepEqual(verdicts, new Set(Object.values(ReleaseVerdict)));
 });
 
+/**
+ * Drops the work counters, and the cells from the output of READ_MEMORY. Each offer that a cycle tests takes cells for
+ * a moment, and the two kinds of cycles test different offers. The number of values stays.
+ */
+function withoutCosts(shown: readonly string[]): string[] {
+  const memory = new RegExp(`([ ,]${Op.READ_MEMORY}: ok \\d+) \\d+$`);
+  return shown.slice(0, -1).map((line) => line.replace(memory, '$1'));
+}
+
 test('incremental and complete cycles make the same grants', () => {
   fc.assert(
     fc.property(options(fc.constant(true)), numbers(1500), (engineOptions, decisions) => {
       const steps = stepsOf(engineOptions, decisions);
       const incremental = playAll(typescript, engineOptions, steps);
       const naive = playAll(typescript, { ...engineOptions, incremental: false }, steps);
-      assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
+      assert.deepEqual(withoutCosts(incremental), withoutCosts(naive));
     }),
     { numRuns: RUNS },
   );
@@ -101,7 +110,7 @@ test('walks that skip most clients make the grants of complete cycles, in both e
       const steps = sparseSteps(engineOptions, seed);
       const incremental = playAll(typescript, engineOptions, steps);
       const naive = playAll(typescript, { ...engineOptions, incremental: false }, steps);
-      assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
+      assert.deepEqual(withoutCosts(incremental), withoutCosts(naive));
       if (skip === false) assert.deepEqual(playAll(native, engineOptions, steps), incremental);
     }),
     { numRuns: Math.ceil(RUNS / 5) },
