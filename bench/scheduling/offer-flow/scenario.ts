@@ -64,7 +64,7 @@ export default problem<Cluster>({
     'worst kind': ms('its mean for the kind of framework that waits longest'),
     simulation: ms('real time for master, agents and frameworks'),
   },
-  mainSteps: { 'mean wait': 'the mean wait of a task' },
+  mainSteps: { 'mean wait': 'starting an average task' },
   compared: ['mete-flow', 'mesos-flow'],
   scales: {
     tiny: [cluster('small-pools', 5, 'plain:2+pooling:1', 50, { jobTasks: 2 })],

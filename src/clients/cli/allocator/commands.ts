@@ -1,5 +1,6 @@
 /** `mete demo`, `mete bench` and `mete version`: the allocator alone, and the engine available on this machine. */
 import type { Command } from 'commander';
+import { counted } from '../../../base/counted.js';
 import { invalid } from '../../../base/errors.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import type { Fields } from '../../../base/fields.js';
@@ -23,6 +24,10 @@ type VersionFlags = Fields & ClientFlags & { readonly verbose?: boolean };
 
 type DemoFlags = Fields & { agents: number; frameworks: number };
 
+function sizeText({ agents, frameworks }: Pick<DemoFlags, 'agents' | 'frameworks'>): string {
+  return `${counted(agents, 'agent')}, ${counted(frameworks, 'framework')}`;
+}
+
 function demonstrate(flags: DemoFlags, context: CommandContext): void {
   const { out } = context;
   const chosen = engineOfFlags(flags, context);
@@ -32,12 +37,12 @@ function demonstrate(flags: DemoFlags, context: CommandContext): void {
   out(demonstrateDrf(chosen.factory));
 
   const inUse = tenthOf(flags);
-  out(`\nA cluster in use: ${inUse.agents} agents, ${inUse.frameworks} frameworks; tasks of 500 sizes take ports.`);
+  out(`\nA cluster in use: ${sizeText(inUse)}; tasks of 500 sizes take ports.`);
   out('A round makes offers, launches tasks on a quarter of them, and ends other tasks.\n');
   out(demonstrateInUse(engines, inUse));
 
   const { agents, frameworks } = flags;
-  out(`\nAllocation cycles: ${agents} agents, ${frameworks} frameworks; all offers are declined.\n`);
+  out(`\nAllocation cycles: ${sizeText(flags)}; all offers are declined.\n`);
   out(demonstrateCycle(engines, { agents, frameworks }));
 }
 
