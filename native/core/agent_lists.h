@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -16,7 +17,7 @@
 
 namespace mete {
 
-/** `WIDTH` is the number of integers in an entry. It must be a power of two. */
+/** `WIDTH` is the number of integers in an entry. It must be a power of two up to `SMALLEST_BLOCK`. */
 template <int WIDTH>
 class AgentLists {
  public:
@@ -67,6 +68,10 @@ class AgentLists {
  private:
   static constexpr size_t ENTRY_BYTES = WIDTH * sizeof(int32_t);
 
+  /** The number of integers in the smallest block. Smaller blocks would save little, and most lists would outgrow them.
+   */
+  static constexpr int SMALLEST_BLOCK = 4;
+
   struct List {
     int32_t block = 0;
     int32_t count = 0;
@@ -83,13 +88,14 @@ class AgentLists {
     lists_[agent].count = count;
     if (count <= before.room && count >= before.room / 4) return;
 
-    const int32_t to = count == 0 ? 0 : arena_.take(count * WIDTH);
+    const int room = count == 0 ? 0 : 1 << sizeClassOf(std::max(count, SMALLEST_BLOCK / WIDTH));
+    const int32_t to = count == 0 ? 0 : arena_.take(room * WIDTH);
     const int kept = count < before.count ? count : before.count;
     if (kept > 0) std::memcpy(arena_.cells() + to, arena_.cells() + before.block, kept * ENTRY_BYTES);
 
     if (before.room > 0) arena_.giveBack(before.block, before.room * WIDTH);
     lists_[agent].block = to;
-    lists_[agent].room = count == 0 ? 0 : 1 << sizeClassOf(count);
+    lists_[agent].room = room;
   }
 
   AlignedVector<List> lists_;

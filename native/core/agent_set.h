@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/inlining.h"
+#include "core/prefetch.h"
 
 namespace mete {
 
@@ -23,6 +24,11 @@ class AgentSet {
   size_t size() const { return size_; }
 
   bool has(size_t agent) const { return (wordAt(agent / WORD_BITS) & bitOf(agent)) != 0; }
+
+  /** Prefetches the agent's bit. Ignores a number that is not an agent's. */
+  void prefetchMember(size_t agent) const {
+    if (agent / WORD_BITS < words_.size()) prefetch(&words_[agent / WORD_BITS]);
+  }
 
   void add(size_t agent) {
     if (has(agent)) return;

@@ -163,6 +163,9 @@ class AgentTable {
   void prefetchAgent(int agent) const {
     prefetch(&agents[agent]);
     prefetch(plain(agent));
+    stocked.prefetchMember(agent);
+    open.prefetchMember(agent);
+    openInStage1.prefetchMember(agent);
   }
   void prefetchColumns(int agent) const {
     for (int k = 0; k < kinds && k < PREFETCHED_KINDS; k++) prefetch(&free_[k][agent]);

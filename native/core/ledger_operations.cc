@@ -85,6 +85,12 @@ METE_FLATTEN void stageGranted(Operands& p) {
 }
 
 METE_FLATTEN void stageReturn(Operands& p) {
+  // Returns usually come in long series, so prefetch what the checks of a later one read.
+  constexpr size_t NUMBERS = 5;
+  constexpr size_t STEP = 8 * NUMBERS;
+  p.tables.roles.prefetchClient(p.idAhead(STEP));
+  p.tables.agents.all.prefetchMember(p.idAhead(STEP + 1));
+
   const int client = p.client();
   const int agent = p.agent();
   const int position = p.smallInteger(0, p.returns.valueCount());

@@ -72,6 +72,9 @@ struct Op {
   };
 };
 
+/** In the place of a value's length, this number repeats the last value that the same program has spelled out. */
+inline constexpr int SAME_VALUE = -1;
+
 /** The results of `Op::RELEASE`. */
 struct ReleaseVerdict {
   static constexpr double VALID = 0;

@@ -7,6 +7,7 @@
 
 #include "core/inlining.h"
 #include "core/js_number.h"
+#include "core/opcodes.h"
 
 namespace mete {
 
@@ -104,13 +105,18 @@ const double* Operands::checkedVector(double high) {
 }
 
 Value Operands::value() {
-  const size_t length = static_cast<size_t>(count());
+  const int length = smallInteger(valueEnd_ > 0 ? SAME_VALUE : 0, MAX_ID);
+  if (length != SAME_VALUE) checkValue(static_cast<size_t>(length));
+  return tables.values.make(ops_ + valueBegin_, ops_ + valueEnd_);
+}
+
+/** Validates and skips the lots of a value, and remembers their position. */
+void Operands::checkValue(size_t length) {
   if (length > end_ - at_) failCutOff();
 
-  const size_t begin = at_;
-  const size_t end = begin + length;
-  while (at_ < end) checkLot(end);
-  return tables.values.make(ops_ + begin, ops_ + end);
+  valueBegin_ = at_;
+  valueEnd_ = at_ + length;
+  while (at_ < valueEnd_) checkLot(valueEnd_);
 }
 
 /**

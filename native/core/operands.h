@@ -44,6 +44,7 @@ class Operands {
     ops_ = ops;
     at_ = 0;
     end_ = length;
+    valueEnd_ = 0;
   }
 
   bool atEnd() const { return at_ >= end_; }
@@ -122,6 +123,7 @@ class Operands {
     return ops_[at_++];
   }
   const double* checkedVector(double high);
+  void checkValue(size_t length);
   void checkLot(size_t end);
   void checkRanges(size_t length);
   [[noreturn]] void failCutOff() const;
@@ -132,6 +134,9 @@ class Operands {
   size_t at_ = 0;
   size_t opAt_ = 0;
   size_t end_ = 0;
+  /** The position of the lots of the program's last value. The end is 0 before its first value. */
+  size_t valueBegin_ = 0;
+  size_t valueEnd_ = 0;
 };
 
 /** Reads the operands of one operation and executes it. */

@@ -57,12 +57,14 @@ void Returns::prefetchLists(const Return& one) const {
   tables_.holdings.prefetchList(one.agent);
   tables_.agents.prefetchAgent(one.agent);
   tables_.values.prefetchValue(one.unused);
+  tables_.roles.prefetchClient(one.client);
   if (one.isDeclined) tables_.refusals.prefetchList(one.agent);
 }
 
 void Returns::prefetchEntries(const Return& one) const {
   tables_.holdings.prefetchEntries(one.agent);
   tables_.agents.prefetchValue(one.agent);
+  tables_.forest.prefetchNode(tables_.roles.clients[one.client].node);
   if (one.isDeclined) tables_.refusals.prefetchEntries(one.agent);
 
   // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
@@ -93,6 +95,7 @@ void Returns::prefetchAhead(size_t at) const {
   if (at + 3 * RETURNS_APART < end) prefetchLists(returns_[at + 3 * RETURNS_APART]);
   if (at + 2 * RETURNS_APART < end) prefetchEntries(returns_[at + 2 * RETURNS_APART]);
   if (at + RETURNS_APART < end) prefetchValues(returns_[at + RETURNS_APART]);
+  if (at + 1 < end) prefetchClients(returns_[at + 1]);
 }
 
 /**
@@ -110,7 +113,6 @@ size_t Returns::subtractAll() {
 void Returns::releaseAll() {
   for (size_t at = 0; at < returns_.size(); at++) {
     if (returns_.size() > CACHED_RETURNS) prefetchAhead(at);
-    if (at + 1 < returns_.size()) prefetchClients(returns_[at + 1]);
     tables_.output.push(release(returns_[at]));
   }
   tables_.ledger.finishReleases();

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/prefetch.h"
 #include "core/simd.h"
 
 namespace mete {
@@ -90,6 +91,11 @@ class RoleTable {
   int clientCapacity() const { return static_cast<int>(clients.size()); }
 
   bool clientExists(int client) const { return client >= 0 && client < clientCapacity() && clients[client].known; }
+
+  /** Ignores a number that is not a client's. */
+  void prefetchClient(int client) const {
+    if (client >= 0 && client < clientCapacity()) prefetch(&clients[client]);
+  }
 
   /** The role that owns a leaf of the tree of roles, or -1. */
   int roleAt(int node) const { return static_cast<size_t>(node) < roleOfNode_.size() ? roleOfNode_[node] : -1; }

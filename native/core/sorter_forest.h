@@ -24,8 +24,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/cache_aligned.h"
 #include "core/hierarchical_shares.h"
 #include "core/opcodes.h"
+#include "core/prefetch.h"
 #include "core/sibling_order.h"
 #include "core/simd.h"
 
@@ -85,6 +87,13 @@ class SorterForest {
   void setLabel(int node, double label);
   /** Sets the past use, which is added to the dominant share. REQUIRES: `usage` >= 0. */
   void setUsage(int node, double usage);
+
+  /** Prefetches what `adjust` changes. Ignores the node -1. */
+  void prefetchNode(int node) const {
+    if (node < 0) return;
+    prefetch(&nodes_[node].grants);
+    prefetch(allocation(node));
+  }
 
   /** Adds amounts and grants to a node and its ancestors. Ignores the node -1. */
   void allocate(int leaf, const double* vector, double grants) {
@@ -239,7 +248,7 @@ class SorterForest {
 
   std::vector<Node> nodes_;
   std::vector<Key> keys_;
-  std::vector<double> allocation_;
+  AlignedVector<double> allocation_;
   std::vector<Family> families_;
   std::vector<double> totals_;
   std::vector<uint8_t> unfairKinds_;

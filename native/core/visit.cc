@@ -17,6 +17,10 @@ namespace {
  */
 constexpr double FEW_FRESH = 1.0 / 4;
 
+/** The data of up to this many clients of a role stays in the cache. With more, a walk prefetches a later client. */
+constexpr size_t CACHED_CLIENTS = 2048;
+constexpr size_t CLIENTS_AHEAD = 2;
+
 }  // namespace
 
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
@@ -248,12 +252,20 @@ void Visit::walkClientsForWhole(int role) {
 
   ReadyClients& ready = tables_.ready;
   const std::span<const int32_t> children = forest.children(root);
+  if (children.size() > CACHED_CLIENTS) prefetchClient(children[CLIENTS_AHEAD]);
+
   for (size_t i = 0; i < children.size();) {
     const int client = roles.clientAt(children[i]);
     const bool isReady = client >= 0 && ready.has(client);
     if (takesWhole(client)) return;
     i = isReady ? i + 1 : ready.next(root, children, i + 1);
   }
+}
+
+/** Prefetches the data of a client that will probably get a grant soon, because it is near the front of the order. */
+void Visit::prefetchClient(int node) const {
+  tables_.roles.prefetchClient(tables_.roles.clientAt(node));
+  tables_.forest.prefetchNode(node);
 }
 
 METE_NOINLINE void Visit::shuffleClientsForWhole(int role, int root) {

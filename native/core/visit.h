@@ -147,6 +147,7 @@ class Visit {
   void walkSubroles(int parent);
   void visitRole(int role);
   void walkClientsForWhole(int role);
+  void prefetchClient(int node) const;
   void shuffleClientsForWhole(int role, int root);
   bool takesWhole(int client);
   bool refusesWhole(int client);

@@ -334,10 +334,11 @@ class BytePlayer {
 
   /** Lots of the descriptors of `setUp` in their order; rarely of another one, which may not suit the lot. */
   void writeValue() {
+    const int chosen = byte();
+    if (chosen == 255) return write(SAME_VALUE);
+
     const size_t start = program_.size();
     write(0);
-
-    const int chosen = byte();
     for (int number = 0; number < SAMPLES; number++) {
       if ((chosen >> number & 1) == 0) continue;
 

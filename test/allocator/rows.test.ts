@@ -114,6 +114,32 @@ scenario('a batch that fills the buffer of the engine several times has the effe
   assert.deepEqual(inBatch, single);
 });
 
+scenario('many rows of the latest run are recovered as by single calls, in any order', (make) => {
+  const ids = Array.from({ length: 1000 }, (_, i) => `s${i}`);
+  const uses = [TASK, TASK, res('cpus:2'), TASK];
+  const used = ids.map((_, i) => [{ frameworkId: 'f', role: i % 5 === 0 ? 'b' : 'a', resources: uses[i % 4]! }]);
+  const even = ids.map((_, row) => row).filter((row) => row % 2 === 0);
+
+  for (const rows of [null, even, [...even].reverse()]) {
+    const [inBatch, single] = [true, false].map((isBatch) => {
+      const c = make();
+      const { allocator } = c;
+      for (const id of ['f', 'g']) c.framework(id, 'a');
+      if (isBatch) allocator.addAgents({ ids, used, total: TOTALS[0]! });
+      else ids.forEach((id, row) => allocator.addAgent({ id, used: used[row]!, total: TOTALS[0]! }));
+
+      const offers = allocator.runRows(0);
+      if (isBatch) allocator.recoverRows(offers, rows, {});
+      for (const row of isBatch ? [] : (rows ?? rowsOf(offers))) allocator.recoverOffers([offers.offer(row)], {});
+
+      const next = allocator.allocate(1);
+      assert.equal(next.offers.length, rows?.length ?? ids.length);
+      return [offeredText(next), stateText(allocator, { shares: true })];
+    });
+    assert.deepEqual(inBatch, single);
+  }
+});
+
 scenario('a batch with one bad item changes nothing', (make) => {
   const c = make();
   const { allocator } = c;

@@ -208,7 +208,7 @@ export function addResourceProvider(state: AllocatorState, id: string, total: Re
   state.totals.check('total', agent.total.scalarQuantities(), grown.scalarQuantities());
   ensureKindsOf(state, 'total', total, [used]);
   replaceTotal(state, agent.index, grown);
-  bookUsed(state, agent, used);
+  bookUsed(state, [agent.index], [used]);
 
   // Recompute the free resources, because a port that a client reports a second time is still held only once.
   state.ledger.setTotals([agent.index], agent.total);

@@ -36,7 +36,7 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
   const before = state.agents.size - indexes.length;
   listPendingAgents(state, before);
   fillColumns(state, indexes, batch, profile);
-  for (let at = 0; at < used.length; at++) bookUsed(state, { index: indexes[at]! }, used[at]!);
+  bookUsed(state, indexes, used);
 
   // During the pause after a failover, only the agent that ends the pause and those after it trigger a run.
   const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;

@@ -13,11 +13,14 @@ const COUNT = 1;
 /** The number of entries that fit into the list's block; 0 if the list has no block. */
 const ROOM = 2;
 
+/** The number of integers in the smallest block. Smaller blocks would save little, and most lists would outgrow them. */
+const SMALLEST_BLOCK = 4;
+
 export class AgentLists {
   private lists = new Int32Array(0);
   private readonly arena = new BlockArena(Int32Array);
 
-  /** `width` is the number of integers in an entry. It must be a power of two. */
+  /** `width` is the number of integers in an entry. It must be a power of two up to `SMALLEST_BLOCK`. */
   constructor(private readonly width: number) {}
 
   /** The array with all entries. It may move whenever a list changes its length. */
@@ -76,12 +79,13 @@ export class AgentLists {
     if (count <= room && count >= room >> 2) return;
 
     const from = lists[agent * LIST]!;
-    const to = count === 0 ? 0 : arena.take(count * width);
+    const newRoom = count === 0 ? 0 : 1 << sizeClassOf(Math.max(count, SMALLEST_BLOCK / width));
+    const to = count === 0 ? 0 : arena.take(newRoom * width);
     const { cells } = arena;
     for (let at = 0, end = Math.min(before, count) * width; at < end; at++) cells[to + at] = cells[from + at]!;
 
     if (room > 0) arena.giveBack(from, room * width);
     lists[agent * LIST] = to;
-    lists[agent * LIST + ROOM] = count === 0 ? 0 : 1 << sizeClassOf(count);
+    lists[agent * LIST + ROOM] = newRoom;
   }
 }

@@ -3,7 +3,8 @@
  * reused, and are the same in `native/core/opcodes.h`.
  *
  * The comment on each operation lists its operands in order, then says what it does. `K` stands for a vector of `kinds`
- * amounts. `V` stands for a value: the length of its packed lots, then the lots (packed-lots.ts).
+ * amounts. `V` stands for a value: the length of its packed lots, then the lots (packed-lots.ts); or only
+ * `SAME_VALUE`.
  *
  * An operation that has an output replaces the output of earlier operations. The caller reads it from
  * `AllocationEngine.amounts`.
@@ -170,6 +171,9 @@ export const Op = {
   /** client, 0 or 1: whether the client has declined an offer, so that families do not count for it. A new one has not. */
   SET_DECLINED: 65,
 } as const;
+
+/** In the place of a value's length, this number repeats the last value that the same program has spelled out. */
+export const SAME_VALUE = -1;
 
 /** The results of `Op.RELEASE`. In the output, a number follows the verdict. */
 export const ReleaseVerdict = {

@@ -6,7 +6,7 @@
  * infinite or NaN. Only limits may be infinite.
  */
 import type { Cycle } from './cycle.js';
-import { LotFlag } from './opcodes.js';
+import { LotFlag, SAME_VALUE } from './opcodes.js';
 import { LOT_HEAD } from './packed-lots.js';
 import { Returns } from './returns.js';
 import type { EngineTables } from './tables.js';
@@ -25,6 +25,9 @@ export class Operands {
   private at = 0;
   private opAt = 0;
   private end = 0;
+  /** The position of the lots of the program's last value. The end is 0 before its first value. */
+  private valueBegin = 0;
+  private valueEnd = 0;
   private ops: Float64Array = new Float64Array(0);
   /** What the program has staged for its next RELEASE. */
   readonly returns: Returns;
@@ -42,6 +45,7 @@ export class Operands {
     this.ops = ops;
     this.at = 0;
     this.end = length;
+    this.valueEnd = 0;
   }
 
   get atEnd(): boolean {
@@ -169,13 +173,18 @@ export class Operands {
 
   /** Reads a value into the store. The caller gets a reference, and must drop it even if a later check fails. */
   value(): number {
-    const length = this.count();
-    const begin = this.at;
-    const end = begin + length;
-    if (end > this.end) this.fail('is cut off');
+    const length = this.integer(this.valueEnd > 0 ? SAME_VALUE : 0, MAX_ID);
+    if (length !== SAME_VALUE) this.checkValue(length);
+    return this.tables.values.make(this.ops, this.valueBegin, this.valueEnd);
+  }
 
-    while (this.at < end) this.checkLot(end);
-    return this.tables.values.make(this.ops, begin, end);
+  /** Validates and skips the lots of a value, and remembers their position. */
+  private checkValue(length: number): void {
+    if (length > this.end - this.at) this.fail('is cut off');
+
+    this.valueBegin = this.at;
+    this.valueEnd = this.at + length;
+    while (this.at < this.valueEnd) this.checkLot(this.valueEnd);
   }
 
   /**

@@ -9,8 +9,8 @@ import type { AgentColumns, AgentRef } from '../agents/agent-columns.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Client } from '../model.js';
-import { grown } from '../engine/grown.js';
 import { Chain, type ChainName, EndedFilters, FilterStore } from './filter-store.js';
+import { RefusalChains } from './refusal-chains.js';
 import type { EngineLedger } from '../program/ledger.js';
 import type { ClientColumns } from '../roles/client-columns.js';
 
@@ -30,8 +30,7 @@ export class OfferFilters {
   private readonly store = new FilterStore();
   private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
-  /** For each refusal, the first entry in its chain of filters, and the number of its live filters. */
-  private readonly refusals = { firstFilter: new Int32Array(0), filters: new Int32Array(0) };
+  private readonly refusals = new RefusalChains();
 
   constructor(
     private ledger: EngineLedger,
@@ -47,6 +46,7 @@ export class OfferFilters {
   add(client: Client, agent: AgentRef, resources: Resources, deadlineMs: number, generation: number): void {
     const refusal = this.ledger.addFilter(client.index, agent.index, resources);
     this.makeRoom(1);
+    this.refusals.countNew(refusal);
     this.link(refusal, client.index, this.deadlines.bucketFor(deadlineMs, generation));
   }
 
@@ -55,7 +55,7 @@ export class OfferFilters {
     const { store, refusals } = this;
     const clients = new Set<number>();
     for (const refusal of this.ledger.refusalsOn(index, resources)) {
-      for (const entry of store.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+      for (const entry of store.chain(Chain.REFUSAL, refusals.first(refusal))) {
         if (kind === 'any' || !this.isHeld(entry)) clients.add(store.clientOf(entry));
       }
     }
@@ -76,6 +76,12 @@ export class OfferFilters {
   ): void {
     this.makeRoom(count);
 
+    // Counting is a separate, short loop so that the CPU can overlap its cache misses.
+    for (let at = 0; at < count; at++) {
+      const refusal = refusals[from + at]! | 0;
+      if (refusal >= 0) this.refusals.countNew(refusal);
+    }
+
     let bucket: Bucket | undefined;
     for (let at = 0; at < count; at++) {
       const refusal = refusals[from + at]! | 0;
@@ -83,19 +89,14 @@ export class OfferFilters {
     }
   }
 
-  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room. */
+  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room, and the refusal counts it. */
   private link(refusal: number, client: number, bucket: Bucket): void {
     const { clients, store, refusals } = this;
-    if (refusal >= refusals.filters.length) {
-      refusals.filters = grown(Int32Array, refusals.filters, 2 * refusal + 64);
-      refusals.firstFilter = grown(Int32Array, refusals.firstFilter, 2 * refusal + 64);
-    }
-
-    const ofRefusal = refusals.filters[refusal]!++ === 0 ? -1 : refusals.firstFilter[refusal]!;
+    const ofRefusal = refusals.first(refusal);
     const entry = store.add(refusal, client, bucket.id, clients.firstFilter[client]!, ofRefusal, bucket.first);
     clients.firstFilter[client] = entry;
     clients.filters[client]!++;
-    refusals.firstFilter[refusal] = entry;
+    refusals.setFirst(refusal, entry);
     bucket.first = entry;
     bucket.live++;
   }
@@ -111,17 +112,19 @@ export class OfferFilters {
   /** Empties the store, and adds its live filters again, each to the refusal that `renumber` gives it. */
   private relink(renumber: (refusal: number, client: number) => number): void {
     const { clients, deadlines, store, refusals } = this;
-    for (const { firstFilter, filters } of [clients, refusals]) {
-      firstFilter.fill(-1);
-      filters.fill(0);
-    }
+    clients.firstFilter.fill(-1);
+    clients.filters.fill(0);
+    refusals.clear();
     deadlines.unlink();
+
     const old = store.restart();
     for (let entry = old.oldestEntry; entry < old.nextEntry; entry++) {
       if (!old.isLive(entry)) continue;
 
       const client = old.clientOf(entry);
-      this.link(renumber(old.refusalOf(entry), client), client, deadlines.bucket(old.bucketOf(entry)));
+      const refusal = renumber(old.refusalOf(entry), client);
+      refusals.countNew(refusal);
+      this.link(refusal, client, deadlines.bucket(old.bucketOf(entry)));
     }
   }
 
@@ -139,7 +142,7 @@ export class OfferFilters {
   private release(refusal: number, client: number): void {
     this.ledger.program.endFilter(refusal, client);
     this.clients.filters[client]!--;
-    this.refusals.filters[refusal]!--;
+    this.refusals.countEnded(refusal);
   }
 
   /** Removes the filters that expire before a timer of `generation` at `dueMs`. */
@@ -195,14 +198,14 @@ export class OfferFilters {
 
   dropAgent({ index }: AgentRef): void {
     const { refusals } = this;
-    for (const refusal of this.ledger.refusalsOn(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!);
+    for (const refusal of this.ledger.refusalsOn(index)) this.endAll(Chain.REFUSAL, refusals.first(refusal));
   }
 
   /** Ends the filters of a generation on an agent: those of one client, or of all. */
   dropGeneration({ index }: AgentRef, generation: number, client?: Client): void {
     const { store, refusals, deadlines } = this;
     for (const refusal of this.ledger.refusalsOn(index)) {
-      for (const entry of store.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+      for (const entry of store.chain(Chain.REFUSAL, refusals.first(refusal))) {
         const isOwn = client === undefined || store.clientOf(entry) === client.index;
         if (isOwn && deadlines.bucket(store.bucketOf(entry)).generation === generation) this.end(entry);
       }
@@ -211,13 +214,13 @@ export class OfferFilters {
 
   /** The resources of all refusals. */
   *values(): Generator<Resources> {
-    for (const refusal of this.liveRefusals()) yield this.ledger.refusal(refusal).resources;
+    for (const refusal of this.refusals.live()) yield this.ledger.refusal(refusal).resources;
   }
 
   *records(): Generator<FilterRecord> {
-    for (const refusal of this.liveRefusals()) {
+    for (const refusal of this.refusals.live()) {
       const content = this.ledger.refusal(refusal);
-      for (const entry of this.store.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
+      for (const entry of this.store.chain(Chain.REFUSAL, this.refusals.first(refusal))) {
         if (!this.isHeld(entry)) yield this.recordOf(entry, content);
       }
     }
@@ -238,17 +241,12 @@ export class OfferFilters {
 
   /** Adds every filter to the ledger of another engine. REQUIRES: the former engine is still open. */
   moveTo(ledger: EngineLedger): void {
-    const contents = new Map([...this.liveRefusals()].map((refusal) => [refusal, this.ledger.refusal(refusal)]));
+    const contents = new Map([...this.refusals.live()].map((refusal) => [refusal, this.ledger.refusal(refusal)]));
     this.ledger = ledger;
     this.relink((refusal, client) => {
       const { agent, resources } = contents.get(refusal)!;
       return ledger.addFilter(client, agent, resources);
     });
-  }
-
-  private *liveRefusals(): Generator<number> {
-    const { filters } = this.refusals;
-    for (let refusal = 0; refusal < filters.length; refusal++) if (filters[refusal]! > 0) yield refusal;
   }
 
   /** The entries of a client's filters for declined offers. */

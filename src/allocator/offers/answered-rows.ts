@@ -4,8 +4,8 @@ import type { Resources } from '../../resources/resources.js';
 import { taskAt } from '../checks/task-columns.js';
 import type { Filters, LaunchedTasks } from '../model.js';
 import { notHeld } from './holdings.js';
-import { checkRow, isRow, type OfferColumns } from './offer-rows.js';
-import { addRow, isUsual, type Rows, runBatch } from './returned-offers.js';
+import { checkRow, isRow, type OfferColumns, type Rows } from './offer-rows.js';
+import { addRow, isUsual, runBatch } from './returned-offers.js';
 import type { Rejection, Returns } from './returns.js';
 
 export function answerRows(

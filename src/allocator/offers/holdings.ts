@@ -45,13 +45,40 @@ function noteRelease({ agents, scheduler }: AllocatorState, client: Client, inde
   scheduler.touchAgent(index);
 }
 
-/** Records the resources that frameworks use on an agent; those of unknown frameworks wait until they are added. */
-export function bookUsed(state: AllocatorState, agent: AgentRef, used: readonly Used[]): void {
-  for (const entry of mergeUsed(used)) {
-    const framework = state.frameworks.get(entry.frameworkId);
-    if (framework === undefined) noteUnclaimed(state, state.agents.at(agent.index), entry);
-    else trackUsed(state, framework, agent, entry);
+/**
+ * Records the resources that frameworks use on agents; those of unknown frameworks wait until they are added. `uses[i]`
+ * belongs to the agent `indexes[i]`.
+ */
+export function bookUsed(state: AllocatorState, indexes: readonly number[], uses: readonly (readonly Used[])[]): void {
+  const lastClients = new Map<string, number>();
+
+  for (let at = 0; at < uses.length; at++) {
+    const index = indexes[at]!;
+    for (const entry of mergeUsed(uses[at]!)) {
+      if (entry.resources.isEmpty) continue;
+
+      const client = clientOf(state, entry, lastClients);
+      if (client < 0) noteUnclaimed(state, state.agents.at(index), entry);
+      else state.ledger.hold(client, index, entry.resources, 1);
+      state.scheduler.touchAgent(index);
+    }
   }
+}
+
+/**
+ * The number of the client that uses resources, which is created if needed; -1 if its framework is unknown.
+ * `lastClients` has the last result for each framework, because reading a framework's record misses the CPU cache.
+ */
+function clientOf(state: AllocatorState, { frameworkId, role }: Used, lastClients: Map<string, number>): number {
+  const last = lastClients.get(frameworkId);
+  if (last !== undefined && state.clients.roles[last] === role) return last;
+
+  const framework = state.frameworks.get(frameworkId);
+  if (framework === undefined) return -1;
+
+  const { index } = trackClient(state, framework, role);
+  lastClients.set(frameworkId, index);
+  return index;
 }
 
 /** Records resources that a known framework uses on an agent; they are no longer available. */

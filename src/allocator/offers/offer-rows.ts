@@ -7,6 +7,9 @@ import { checkPort, withPort } from '../checks/task-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 import { OfferedValue } from './offered-values.js';
 
+/** Row numbers; null: all rows of a table. */
+export type Rows = ArrayLike<number> | null;
+
 export function isRow(row: unknown, count: number): row is number {
   return typeof row === 'number' && row >>> 0 === row && row < count;
 }
@@ -25,6 +28,8 @@ export class OfferColumns implements OfferRows {
    */
   agents = new Array<number>(0);
   clients = new Array<Client | null>(0);
+  /** The numbers of `clients`, or -1. Reading them from the client objects would miss the CPU cache. */
+  clientNumbers = new Array<number>(0);
   agentIds = new Array<string>(0);
   values = new Array<OfferedValue>(0);
   /** The offers that have fields for which there is no column, by row. */
@@ -56,6 +61,7 @@ export class OfferColumns implements OfferRows {
     if (this.count > 0) return;
     this.agents = new Array<number>(more);
     this.clients = new Array<Client | null>(more);
+    this.clientNumbers = new Array<number>(more);
     this.agentIds = new Array<string>(more);
     this.values = new Array<OfferedValue>(more);
   }
@@ -65,6 +71,7 @@ export class OfferColumns implements OfferRows {
     const row = this.count++;
     this.agents[row] = agent;
     this.clients[row] = client;
+    this.clientNumbers[row] = client?.index ?? -1;
     this.values[row] = value;
     return row;
   }

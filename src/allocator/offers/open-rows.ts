@@ -5,7 +5,7 @@
  */
 import { Resources } from '../../resources/resources.js';
 import type { AllocatorState } from '../state.js';
-import { OfferColumns } from './offer-rows.js';
+import { isRow, OfferColumns, type Rows } from './offer-rows.js';
 
 export class OpenRows {
   offers = new OfferColumns(null);
@@ -21,19 +21,35 @@ export class OpenRows {
     return offers;
   }
 
-  /**
-   * The open row that contains a return, if its client is active and states no demand; otherwise -1. The arguments need
-   * not have been checked.
-   */
+  /** The open row that contains a return, or -1. The arguments need not have been checked. */
   find(frameworkId: string, agentId: string, role: string, resources: Resources): number {
     const { offers, state } = this;
     const row = this.rowOn(agentId);
-    const client = row < 0 ? null : offers.clients[row]!;
-    if (client === null || !state.ledger.isUnchangedSinceGrant(offers.agents[row]!)) return -1;
-    if (!state.clients.hasNames(client.index, frameworkId, role)) return -1;
-    if (state.clients.takesAll[client.index] === 0) return -1;
+    if (row < 0 || !this.isOpen(row) || !state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role))
+      return -1;
 
     return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
+  }
+
+  /** Whether all these rows are open. They must ascend, which shows that none is listed twice. */
+  hasAll(offers: OfferColumns, rows: Rows): boolean {
+    if (offers !== this.offers) return false;
+
+    for (let at = 0, last = -1, count = rows?.length ?? offers.count; at < count; at++) {
+      const row = rows === null ? at : rows[at];
+      if (!isRow(row, offers.count) || row <= last || !this.isOpen(row)) return false;
+      last = row;
+    }
+    return true;
+  }
+
+  /** Whether the row's agent is unchanged, and its client is active and states no demand. */
+  private isOpen(row: number): boolean {
+    const { offers, state } = this;
+    const client = offers.clientNumbers[row]!;
+    return (
+      client >= 0 && state.ledger.isUnchangedSinceGrant(offers.agents[row]!) && state.clients.takesAll[client] === 1
+    );
   }
 
   private rowOn(agentId: string): number {

@@ -6,11 +6,8 @@ import { checkObject, checkText } from '../checks/input-checks.js';
 import { taskAt } from '../checks/task-columns.js';
 import type { EndedTasks, Filters, ReturnedOffer } from '../model.js';
 import { notHeld } from './holdings.js';
-import { checkRow, type OfferColumns } from './offer-rows.js';
+import { checkRow, type OfferColumns, type Rows } from './offer-rows.js';
 import type { Rejection, Returns } from './returns.js';
-
-/** Row numbers; null: all rows of a table. */
-export type Rows = ArrayLike<number> | null;
 
 /**
  * Recovers resources of a framework: declined, unused or finished. Does nothing if framework or agent are gone. With
@@ -47,6 +44,8 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
 /** Works like `recoverOffers`, for rows of a run. */
 export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
+  if (returns.openRows.hasAll(offers, rows)) return returns.releaseOpen(rows, filters);
+
   const addAll = (): void => {
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
       const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
@@ -95,8 +94,8 @@ export function runBatch(
 /** Whether returning a row affects only the ledger. The row's numbers and packed value can then be used directly. */
 export function isUsual({ state }: Returns, offers: OfferColumns, row: number): boolean {
   const { agents, clients } = state;
-  const client = offers.clients[row]!;
-  if (client === null || clients.records[client.index] !== client || clients.takesAll[client.index] === 0) return false;
+  const client = offers.clientNumbers[row]!;
+  if (client < 0 || clients.records[client] !== offers.clients[row] || clients.takesAll[client] === 0) return false;
   return offers.hasAgentOf(row, agents);
 }
 
@@ -105,7 +104,7 @@ export function addRow(returns: Returns, offers: OfferColumns, row: number): boo
   if (!isUsual(returns, offers, row)) return returns.add(row, offers.offer(row), true);
 
   const value = returns.stageOffered(offers.values[row]!);
-  if (value >= 0) returns.addStaged(row, offers.clients[row]!.index, offers.agents[row]!, value, true);
+  if (value >= 0) returns.addStaged(row, offers.clientNumbers[row]!, offers.agents[row]!, value, true);
   return value >= 0;
 }
 

@@ -14,6 +14,7 @@ import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
 import { filterDeadlineMs } from './allocated-resources.js';
+import type { Rows } from './offer-rows.js';
 import { OpenRows } from './open-rows.js';
 import type { OfferedValue } from './offered-values.js';
 
@@ -37,8 +38,8 @@ interface FollowUp {
 /** The numbers in the output of `Op.RELEASE` before the refusals. */
 const VERDICT_LENGTH = 2;
 
-/** Deferred returns are released in parts of this size, whose memory stays in the cache. */
-const MAX_DEFERRED = 512;
+/** Returns that cannot fail are released in parts of this size, whose memory stays in the cache. */
+const PART_SIZE = 64;
 
 export class Returns {
   readonly openRows: OpenRows;
@@ -65,7 +66,7 @@ export class Returns {
     const row = this.openRows.find(frameworkId, agentId, role, resources);
     if (row < 0) return false;
 
-    const fits = this.isDeferred && this.count < MAX_DEFERRED;
+    const fits = this.isDeferred && this.count < PART_SIZE;
     if (!fits || this.deadlineMs !== filterDeadlineMs(this.state, filters)) this.begin(filters);
     this.isDeferred = true;
 
@@ -80,6 +81,21 @@ export class Returns {
 
     this.isDeferred = false;
     this.finish();
+  }
+
+  /** Releases whole rows. REQUIRES: `openRows.hasAll` is true for them. */
+  releaseOpen(rows: Rows, filters: Filters | null): void {
+    const { agents, clientNumbers, values, count } = this.openRows.offers;
+    const end = rows?.length ?? count;
+
+    for (let start = 0; start < end; start += PART_SIZE) {
+      this.begin(filters);
+      for (let at = start; at < end && at < start + PART_SIZE; at++) {
+        const row = rows === null ? at : rows[at]!;
+        this.addStaged(row, clientNumbers[row]!, agents[row]!, this.stageOffered(values[row]!), true);
+      }
+      this.finish();
+    }
   }
 
   begin(filters: Filters | null): void {
@@ -123,9 +139,9 @@ export class Returns {
 
   /** Adds all of an open row, or a part of it. */
   addOpen(position: number, row: number, resources: Resources): void {
-    const { agents, clients, values } = this.openRows.offers;
+    const { agents, clientNumbers, values } = this.openRows.offers;
     const value = values[row]!.is(resources) ? this.stageOffered(values[row]!) : this.stage(resources);
-    this.addStaged(position, clients[row]!.index, agents[row]!, value, true);
+    this.addStaged(position, clientNumbers[row]!, agents[row]!, value, true);
   }
 
   /** Adds a return of a staged value by numbers. Only a subscribed client gets a filter. */

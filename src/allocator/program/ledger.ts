@@ -61,7 +61,7 @@ export class EngineLedger {
 
   /** Gives resources to a client, and adds `grants` to its count of grants in the sorters. */
   hold(client: number, agent: number, resources: Resources, grants: number): void {
-    this.program.addHolding(client, agent, grants, this.pack(resources));
+    this.program.addHolding(client, agent, grants, this.pack(resources), resources);
     this.noteChange(agent);
   }
 

@@ -7,7 +7,7 @@ import type { AgentSet } from '../engine/agent-set.js';
 import type { EngineDescriptor } from '../engine/descriptors.js';
 import type { AllocationEngine } from '../engine/engine.js';
 import type { EngineFamily } from '../engine/family-table.js';
-import { Op } from '../engine/opcodes.js';
+import { Op, SAME_VALUE } from '../engine/opcodes.js';
 
 /** An amount for each kind. */
 export type Vector = Float64Array | readonly number[];
@@ -38,6 +38,8 @@ const AGENTS_AT_ONCE = 512;
 
 export class EngineProgram {
   private at = 0;
+  /** The source of the last value in the buffer, if `addHolding` has written that value. */
+  private lastSource: object | null = null;
 
   constructor(readonly engine: AllocationEngine) {}
 
@@ -63,17 +65,20 @@ export class EngineProgram {
 
   /** Sends everything written so far to the engine. */
   flush(): void {
-    if (this.at === 0) return;
-    const length = this.at;
-    this.at = 0;
-    this.engine.apply(length);
+    if (this.at > 0) this.engine.apply(this.endProgram());
   }
 
   /** Sends everything written so far, and runs a cycle. Returns the number of its grants. */
   cycle(run: number, allAgents: boolean): number {
+    return this.engine.cycle(run, allAgents, this.endProgram());
+  }
+
+  /** Returns the length of the program in the buffer. The next operation starts a new one. */
+  private endProgram(): number {
     const length = this.at;
     this.at = 0;
-    return this.engine.cycle(run, allAgents, length);
+    this.lastSource = null;
+    return length;
   }
 
   private write(code: number, ...operands: number[]): void {
@@ -96,6 +101,7 @@ export class EngineProgram {
     const length = 1 + (value[from]! | 0);
     const ops = this.begin(before + length + after);
     for (let i = 0, to = this.at + before; i < length; i++) ops[to + i] = value[from + i]!;
+    this.lastSource = null;
     return ops;
   }
 
@@ -358,8 +364,20 @@ export class EngineProgram {
     }
   }
 
-  addHolding(client: number, agent: number, grants: number, value: Packed): void {
-    this.writeWithValue(value, Op.ADD_HOLDING, client, agent, grants);
+  /** `source` is the immutable object that was packed. Consecutive holdings of one source share their value's lots. */
+  addHolding(client: number, agent: number, grants: number, value: Packed, source: object): void {
+    const ops = this.begin(5);
+    if (source !== this.lastSource) {
+      this.writeWithValue(value, Op.ADD_HOLDING, client, agent, grants);
+      this.lastSource = source;
+      return;
+    }
+
+    ops[this.at++] = Op.ADD_HOLDING;
+    ops[this.at++] = client;
+    ops[this.at++] = agent;
+    ops[this.at++] = grants;
+    ops[this.at++] = SAME_VALUE;
   }
 
   addUnclaimed(agent: number, value: Packed): void {

@@ -1,6 +1,6 @@
 /** Random valid operations on the ledger. Values that must be held or refused are read from the world's engine. */
 import { UNCLAIMED } from '../../../src/allocator/engine/holdings.js';
-import { Op, ReleaseVerdict } from '../../../src/allocator/engine/opcodes.js';
+import { Op, ReleaseVerdict, SAME_VALUE } from '../../../src/allocator/engine/opcodes.js';
 import { lotEnd } from '../../../src/allocator/engine/packed-lots.js';
 import { giveBack } from './packed.js';
 import type { World, WorldClient } from './world.js';
@@ -96,6 +96,7 @@ export function release(world: World): void {
 export function addHolding(world: World, { id }: WorldClient): void {
   const agent = world.choices.one([...world.agents]);
   world.write(Op.ADD_HOLDING, id, agent, world.choices.below(3), ...valueOn(world, agent));
+  if (world.choices.chance(20)) world.write(Op.ADD_HOLDING, id, world.choices.one([...world.agents]), 1, SAME_VALUE);
 }
 
 /** The client declines new resources, or those of an existing refusal. */

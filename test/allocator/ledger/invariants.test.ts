@@ -164,7 +164,7 @@ class Books {
   private hold(client: number, agent: number, value: Resources): void {
     const model = this.agents[agent]!;
     model.set(client, model.of(client).plus(value));
-    this.program.addHolding(client, agent, 1, this.pack(value));
+    this.program.addHolding(client, agent, 1, this.pack(value), value);
   }
 
   private release(client: number, agent: number, returned: Resources, used: Resources): void {
