@@ -68,8 +68,7 @@ class AgentLists {
  private:
   static constexpr size_t ENTRY_BYTES = WIDTH * sizeof(int32_t);
 
-  /** The number of integers in the smallest block. Smaller blocks would save little, and most lists would outgrow them.
-   */
+  /** The number of integers in the smallest block. Most lists would outgrow a smaller one. */
   static constexpr int SMALLEST_BLOCK = 4;
 
   struct List {

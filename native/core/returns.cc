@@ -9,8 +9,8 @@ namespace mete {
 namespace {
 
 /**
- * The data of a return is prefetched in three steps, this many returns apart. Each step reads what the previous step
- * has loaded.
+ * The data of a return is prefetched in three steps, this many returns apart, and in a last one just before its turn.
+ * Each step reads what the previous step has loaded.
  */
 constexpr size_t RETURNS_APART = 4;
 

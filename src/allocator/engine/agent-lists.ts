@@ -13,7 +13,7 @@ const COUNT = 1;
 /** The number of entries that fit into the list's block; 0 if the list has no block. */
 const ROOM = 2;
 
-/** The number of integers in the smallest block. Smaller blocks would save little, and most lists would outgrow them. */
+/** The number of integers in the smallest block. Most lists would outgrow a smaller one. */
 const SMALLEST_BLOCK = 4;
 
 export class AgentLists {

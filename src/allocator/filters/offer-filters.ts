@@ -89,7 +89,7 @@ export class OfferFilters {
     }
   }
 
-  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room, and the refusal counts it. */
+  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room; `countNew` was called. */
   private link(refusal: number, client: number, bucket: Bucket): void {
     const { clients, store, refusals } = this;
     const ofRefusal = refusals.first(refusal);

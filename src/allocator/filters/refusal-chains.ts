@@ -10,7 +10,7 @@ const FIRST = 1;
 export class RefusalChains {
   private cells = new Int32Array(0);
 
-  /** REQUIRES: the refusal has a live filter. */
+  /** The newest entry of the chain, or -1. REQUIRES: `countNew` was called for the refusal. */
   first(refusal: number): number {
     return this.cells[refusal * COLUMNS + FIRST]!;
   }

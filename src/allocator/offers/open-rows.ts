@@ -25,8 +25,8 @@ export class OpenRows {
   find(frameworkId: string, agentId: string, role: string, resources: Resources): number {
     const { offers, state } = this;
     const row = this.rowOn(agentId);
-    if (row < 0 || !this.isOpen(row) || !state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role))
-      return -1;
+    if (row < 0 || !this.isOpen(row)) return -1;
+    if (!state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role)) return -1;
 
     return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
   }
@@ -47,9 +47,8 @@ export class OpenRows {
   private isOpen(row: number): boolean {
     const { offers, state } = this;
     const client = offers.clientNumbers[row]!;
-    return (
-      client >= 0 && state.ledger.isUnchangedSinceGrant(offers.agents[row]!) && state.clients.takesAll[client] === 1
-    );
+    if (client < 0 || state.clients.takesAll[client] === 0) return false;
+    return state.ledger.isUnchangedSinceGrant(offers.agents[row]!);
   }
 
   private rowOn(agentId: string): number {
