@@ -225,6 +225,26 @@ test('a framework that never revives gets the agent of a guaranteed offer after 
   assert.equal(agents.flatMap(launched).length, 1);
 });
 
+test('a guaranteed offer stays exclusive beside a framework that keeps launching elsewhere', () => {
+  const { world, holder, exclusive } = guaranteedHolder();
+  const busy = world.responder(world.framework());
+  let nextMs = 0;
+  busy.respond = (offers) => {
+    for (const offer of offers) {
+      if (world.state.nowMs < nextMs) {
+        decline(busy.peer, [offer]);
+      } else {
+        nextMs = world.state.nowMs + 30_000;
+        busy.peer.launch(offer, task(offer.id, offer, 'cpus:0.1;mem:32'));
+      }
+    }
+  };
+
+  const [oldest] = holder.offers();
+  world.play(300_000);
+  assert.deepEqual(exclusive(), [oldest.id]);
+});
+
 const NEIGHBOURS = {
   'of the same role': (world) => world.framework({ role: 'team/child' }),
   'that has revived': (world) => world.framework().send({ type: 'REVIVE' }),

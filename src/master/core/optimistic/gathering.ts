@@ -74,6 +74,7 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const all = [...flow.recipients.values()];
   const waiting = [...all.flatMap(({ wantedMs, client }) => (wantedMs > -Infinity ? client : [])), ...demanding];
   const revived = all.filter(({ hasRevived }) => hasRevived);
+  const longestStalled = all.toSorted((a, b) => stalledSinceMs(a) - stalledSinceMs(b));
 
   const present = [...state.frameworks.values()].filter(({ recipients, tasks, offerHistory }) => {
     return recipients.size > 0 || tasks.size > 0 || isRecent(offerHistory.askedMs, nowMs);
@@ -82,14 +83,20 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
   holders.forEach(({ framework, recipient }, at) => {
     // Normally, offers within a role's guarantee stay exclusive. But another client may need the very agents in those
-    // offers. So the rule is off if one has waiting requests, has sent REVIVE, or has been kept from an offer for long.
-    // The guarantee is still protected, by the allocator's headroom.
+    // offers. So the rule is off if one has waiting requests, has sent REVIVE, or has launched nothing for long while an
+    // offer was kept from it. The guarantee is still protected, by the allocator's headroom.
     const isOther = (other: Recipient): boolean => other !== recipient;
     const [oldest] = gatheredOffers(state, framework, recipient);
-    const keptSinceMs = Math.max(oldest?.madeMs ?? nowMs, all.find(isOther)?.sinceMs ?? nowMs);
+    const stalled = longestStalled.find(isOther);
+    const keptSinceMs = Math.max(oldest?.madeMs ?? nowMs, stalled === undefined ? nowMs : stalledSinceMs(stalled));
     const othersWait = demanding.length > 0 || revived.some(isOther) || nowMs - keptSinceMs >= GUARANTEE_MS;
     review(state, framework, recipient, othersWait ? { ...shares[at]!, guaranteedMilli: 0 } : shares[at]!);
   });
+}
+
+/** Since when a client has launched nothing. */
+function stalledSinceMs({ sinceMs, history }: Recipient): number {
+  return Math.max(sinceMs, history.askedMs);
 }
 
 /** The offers that a client has gathered, from the oldest to the newest. */
