@@ -334,7 +334,8 @@ void Matching::grantPieces(size_t mostGrants) {
     for (TaskRequest& request : requests) request.portion = 0;
 
     const double booked = std::reduce(tasks_.data() + tasksAt, tasks_.data() + tasksAt + requests.size());
-    if (booked > 0 && wanted - demands.wantedBy(client) < booked) kept.insert(agent);
+    const bool isShort = booked > 0 && wanted - demands.wantedBy(client) < booked;
+    if (isShort && !demands.declined.contains(client)) kept.insert(agent);
 
     // The rest of a closed agent may now suit a client that has declined the whole.
     tables_.agents.openAgent(agent);

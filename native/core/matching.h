@@ -32,7 +32,8 @@ class Matching {
 
   /**
    * The agents on which the last matching could not grant all of a piece, since an earlier piece has got all ports. The
-   * stage does not visit them, so the room stays free until the unused ports return.
+   * stage does not visit them, so the room stays free until the unused ports return. No room is kept for a client that
+   * has declined its last offer.
    */
   std::unordered_set<int> kept;
 

@@ -148,6 +148,27 @@ for (const { name, factory } of ENGINES) {
     assert.deepEqual(one.tasks(), [4, 4, 0, 4]);
   });
 
+  test(`clients that keep declining offers with ports keep no agent from others (${name})`, () => {
+    const agents = agentsOf([1, `${MANY_CPUS};ports:[1-100]`], [1, 'cpus:1;mem:4096']);
+    const decliners = ['a', 'b'].map((role) => ({ role, task: { ...BUILDS.task, ports: 1 }, count: 1 }));
+    const { allocator } = cluster(agents, ...decliners, { role: 'busy', task: { cpus: 65 } });
+    allocator.addFramework({ id: 'plain', roles: ['plain'], capabilities: ['MULTI_ROLE'] });
+    allocator.addAgent({
+      id: 'full',
+      total: res('cpus:1'),
+      used: [{ frameworkId: 'plain', role: 'plain', resources: res('cpus:1') }],
+    });
+
+    const cpus = times(6, (second) => {
+      const { offers } = allocator.allocate(1000 * second);
+      allocator.recoverOffers(offers, { refuseSeconds: 0 });
+      return offers
+        .find(({ frameworkId, agentId }) => frameworkId === 'plain' && agentId === 'a0')
+        ?.resources.amount('cpus');
+    });
+    assert.deepEqual(cpus.slice(2), [60, 60, 60, 60]);
+  });
+
   test(`tasks take the ports of another family instead of waiting for those of their own (${name})`, () => {
     const agents = agentsOf([2, `${MANY_CPUS};ports:[1-100]`], [2, `${MUCH_MEMORY};ports:[1-100]`]);
     const services = times(4, (i) => ({ role: `r${i}`, task: { ...BUILDS.task, ports: 1 }, count: 2 }));

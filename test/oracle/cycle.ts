@@ -269,7 +269,8 @@ function match(cycle: Cycle, stage: number, salt: number): OracleAgent[] {
 
     const choice = choose(cycle, client, agent, stage, cycle.divisible.includes(client) ? tasks : undefined);
     const sum = (counts) => counts.reduce((all, count) => all + count, 0);
-    if (cycle.divisible.includes(client) && sum(choice?.tasks ?? []) < sum(tasks)) kept.push(agent);
+    const isShort = cycle.divisible.includes(client) && sum(choice?.tasks ?? []) < sum(tasks);
+    if (isShort && !client.framework.declinedRoles.has(client.role)) kept.push(agent);
     if (choice === null) continue;
 
     state.note('task matched to a family');

@@ -59,7 +59,8 @@ interface Search {
 export class Matching {
   /**
    * The agents on which the last matching could not grant all of a piece, since an earlier piece has got all ports. The
-   * stage does not visit them, so the room stays free until the unused ports return.
+   * stage does not visit them, so the room stays free until the unused ports return. No room is kept for a client that
+   * has declined its last offer.
    */
   readonly kept = new Set<number>();
   private readonly lists: FamilyLists;
@@ -390,7 +391,8 @@ export class Matching {
       for (const request of requests) request.portion = 0;
 
       const booked = tasks.reduce((sum, count) => sum + count, 0);
-      if (wanted - demands.wantedBy(client) < booked) this.kept.add(agent);
+      const isShort = wanted - demands.wantedBy(client) < booked;
+      if (isShort && !demands.declined.has(client)) this.kept.add(agent);
 
       // The rest of a closed agent may now suit a client that has declined the whole.
       agents.openAgent(agent);
