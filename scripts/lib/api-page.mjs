@@ -153,7 +153,7 @@ function entriesOf(module) {
 }
 
 export function apiPage() {
-  const all = [...entriesOf('src/index.ts'), ...entriesOf('src/library/testing/testing.ts')];
+  const all = [...new Map([...entriesOf('src/index.ts'), ...entriesOf('src/library/testing/testing.ts')])];
   const isType = (/** @type {Declared} */ node) => ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
   const sectionOf = (/** @type {string} */ path) => SECTIONS.find(({ files }) => files.test(path));
   const sections = SECTIONS.map((section) => {

@@ -9,7 +9,7 @@ export interface ConnectOptions {
   readonly local?: boolean;
   /** The role of calls that name none; default `*`. */
   readonly role?: string;
-  /** Certificates for the cluster; absent: clear text, unless its address has `https://`. */
+  /** Certificates for the cluster; default: the variables `METE_TLS_*`, unless its address has `http://`. */
   readonly tls?: TlsFiles;
   readonly credential?: { readonly principal: string; readonly secret: string };
   /** How long `connect` waits for a master; default 10,000, or 30,000 with several masters. */
