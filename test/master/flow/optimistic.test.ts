@@ -207,26 +207,11 @@ test('a framework that has revived once gets the agent of a guaranteed offer for
   assert.equal(agents.flatMap(launched).length, 4);
 });
 
-test('a framework that never revives gets the agent of a guaranteed offer after two minutes', () => {
-  const { world, agents, holder } = guaranteedHolder();
-  const [{ agentId }] = holder.offers();
-  const pinned = world.responder(world.framework());
-  pinned.respond = (offers) => {
-    for (const offer of offers) {
-      if (offer.agentId === agentId) pinned.peer.launch(offer, task(offer.id, offer, 'cpus:4;mem:64'));
-      else decline(pinned.peer, [offer]);
-    }
-  };
-
-  world.play(115_000);
-  assert.equal(agents.flatMap(launched).length, 0);
-
-  world.play(15_000);
-  assert.equal(agents.flatMap(launched).length, 1);
-});
-
-test('a guaranteed offer stays exclusive beside a framework that keeps launching elsewhere', () => {
+test('a guaranteed offer stays exclusive beside an idle framework and one that keeps launching', () => {
   const { world, holder, exclusive } = guaranteedHolder();
+  const idle = world.responder(world.framework());
+  idle.respond = (offers) => decline(idle.peer, offers);
+
   const busy = world.responder(world.framework());
   let nextMs = 0;
   busy.respond = (offers) => {

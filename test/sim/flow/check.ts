@@ -39,6 +39,7 @@ export const EXEMPTIONS = {
   'whole-event': 'the job needs many agents in one event',
   'late-answers': 'the framework takes 10 s or more for an answer, and has lost offers to quicker ones',
   gathering: 'another framework gathers its fair share, for a bounded time',
+  'never-asked': 'the framework needs an agent that a guarantee keeps, but sends neither demand nor REVIVE',
   'taken-by-gathering': 'the offer or task overlaps an offer that another framework gathers',
   'smaller-share': 'a gathered offer is also made to others, because a client with a smaller share has none',
   'many-clients': 'the small event has an equal part of the agents and of the budget',

@@ -3,6 +3,10 @@ import { EXCLUSIVE_MS } from './bounds.js';
 import { fairShare } from './entitlements.js';
 import type { Client, Ledger } from './ledger.js';
 
+export function isBelowGuarantee({ play }: Ledger, { member, used }: Client): boolean {
+  return used.cpus < (play.roles[member.role]?.guarantee ?? 0);
+}
+
 /**
  * A holder gathers while it lacks its fair share. Once it has held that for the exclusive time, it needs a launch or
  * REVIVE to gather again. A holder below its guarantee always keeps its offers.
@@ -20,8 +24,8 @@ export class Gatherers {
 
   private follow(client: Client): boolean {
     const { ledger } = this;
-    const { nowMs, clients, size, play } = ledger;
-    const { member, used, offered, launches, revives } = client;
+    const { nowMs, clients, size } = ledger;
+    const { used, offered, launches, revives } = client;
     const rivals = clients.filter((other) => other === client || ledger.wantsOffers(other));
     const lacks = used.cpus + offered.cpus < fairShare(ledger, client, rivals) * size.cpus;
     const activeMs = Math.max(launches.at(-1) ?? 0, revives.at(-1) ?? 0);
@@ -31,6 +35,6 @@ export class Gatherers {
     if (nowMs - wholeSinceMs > EXCLUSIVE_MS) this.endedMs.set(client, nowMs);
 
     const hasEnded = this.endedMs.get(client) > activeMs;
-    return (lacks && !hasEnded) || used.cpus < (play.roles[member.role]?.guarantee ?? 0);
+    return (lacks && !hasEnded) || isBelowGuarantee(ledger, client);
   }
 }

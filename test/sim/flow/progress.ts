@@ -13,6 +13,7 @@ import {
 } from './bounds.js';
 import type { Check, Exemption } from './check.js';
 import { cpusWithinQuota, isBoundByQuota } from './entitlements.js';
+import { isBelowGuarantee } from './gatherers.js';
 import type { Agent, Client, Ledger } from './ledger.js';
 import { answerMsOf, behaviorOf, startsWhole } from './play.js';
 
@@ -229,6 +230,9 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       client,
     );
     const isGathered = isKeptBy(ledger, gatherers.current, client);
+    const guaranteed = gatherers.current.filter((holder) => isBelowGuarantee(ledger, holder));
+    const isGuaranteed = isKeptBy(ledger, guaranteed, client);
+    const hasNeverAsked = !client.statesDemand && client.revives.length === 0;
     const isDemanded = clients.some((other) => other !== client && other.statesDemand && ledger.isWaiting(other));
 
     for (const agent of agents) {
@@ -239,6 +243,7 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       wait.wasHeld ||= isHeld(agent);
       const mayBeGathered = nowMs - wait.sinceMs <= gatheredMs;
       if (mayBeGathered && isGathered(agent)) wait.excuse = { reason: 'gathering', atMs: nowMs };
+      else if (hasNeverAsked && isGuaranteed(agent)) wait.excuse = { reason: 'never-asked', atMs: nowMs };
       else if (isDemanded && agent.unused.cpus < agent.size.cpus)
         wait.excuse = { reason: 'kept-for-demand', atMs: nowMs };
 

@@ -12,6 +12,7 @@ const USUAL_PLAYS: Record<Exemption, number> = {
   'whole-event': 16,
   'late-answers': 16,
   gathering: 5,
+  'never-asked': 1,
   'taken-by-gathering': 506,
   'smaller-share': 6,
   'many-clients': 107,

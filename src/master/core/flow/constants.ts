@@ -127,12 +127,6 @@ export const ATTEMPT_MS = 60_000;
 export const FIRST_GATHERING_BACKOFF_MS = 60_000;
 export const MAX_GATHERING_BACKOFF_MS = 480_000;
 
-/**
- * How long a guarantee keeps one offer from a client that launches nothing, and so may need that very agent. It is well
- * above the time of the slowest answer, so only offers that are kept for later work reach it.
- */
-export const GUARANTEE_MS = 120_000;
-
 // Stalls
 
 /**

@@ -13,7 +13,6 @@ import {
   ATTEMPT_MS,
   EXCLUSIVE_MS,
   FIRST_GATHERING_BACKOFF_MS,
-  GUARANTEE_MS,
   MAX_GATHERING_BACKOFF_MS,
   RESPONSE_MS,
 } from '../flow/constants.js';
@@ -74,7 +73,6 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const all = [...flow.recipients.values()];
   const waiting = [...all.flatMap(({ wantedMs, client }) => (wantedMs > -Infinity ? client : [])), ...demanding];
   const revived = all.filter(({ hasRevived }) => hasRevived);
-  const longestStalled = all.toSorted((a, b) => stalledSinceMs(a) - stalledSinceMs(b));
 
   const present = [...state.frameworks.values()].filter(({ recipients, tasks, offerHistory }) => {
     return recipients.size > 0 || tasks.size > 0 || isRecent(offerHistory.askedMs, nowMs);
@@ -82,26 +80,12 @@ export function reviewShares(state: MasterState, frameworks: ReadonlySet<Framewo
   const frameworkIds = present.map(({ id }) => id);
   const shares = allocator.optimistic.fairShares(holders, waiting, frameworkIds, exclusiveAmounts(state.offered));
   holders.forEach(({ framework, recipient }, at) => {
-    // Normally, offers within a role's guarantee stay exclusive. But another client may need the very agents in those
-    // offers. So the rule is off if one has waiting requests, has sent REVIVE, or has launched nothing for long while an
-    // offer was kept from it. The guarantee is still protected, by the allocator's headroom.
-    const isOther = (other: Recipient): boolean => other !== recipient;
-    const [oldest] = gatheredOffers(state, framework, recipient);
-    const stalled = longestStalled.find(isOther);
-    const keptSinceMs = Math.max(oldest?.madeMs ?? nowMs, stalled === undefined ? nowMs : stalledSinceMs(stalled));
-    const othersWait = demanding.length > 0 || revived.some(isOther) || nowMs - keptSinceMs >= GUARANTEE_MS;
+    // Normally, offers within a role's guarantee stay exclusive. That rule is off if another client has waiting
+    // requests or has sent REVIVE, because that client may need the very agents in those offers. The guarantee is still
+    // protected, by the allocator's headroom.
+    const othersWait = demanding.length > 0 || revived.some((other) => other !== recipient);
     review(state, framework, recipient, othersWait ? { ...shares[at]!, guaranteedMilli: 0 } : shares[at]!);
   });
-}
-
-/** Since when a client has launched nothing. */
-function stalledSinceMs({ sinceMs, history }: Recipient): number {
-  return Math.max(sinceMs, history.askedMs);
-}
-
-/** The offers that a client has gathered, from the oldest to the newest. */
-function gatheredOffers({ optimistic }: MasterState, framework: Framework, { client }: Recipient): Offer[] {
-  return [...framework.offers].filter((offer) => offer.role === client.role.name && optimistic.gathered.has(offer));
 }
 
 function review(state: MasterState, framework: Framework, recipient: Recipient, share: FairShare): void {
@@ -123,7 +107,9 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
 
   // The minute of a first attempt counts only while the client gets no further offer, and waits for no task to end.
   // Something else then keeps it below its share, perhaps for good: a quota, a reservation, or its own constraints.
-  const kept = gatheredOffers(state, framework, recipient);
+  const kept = [...framework.offers].filter((offer) => {
+    return offer.role === recipient.client.role.name && optimistic.gathered.has(offer);
+  });
   const isBlocked = share.isTakenByTasks || kept.some(({ agent }) => agent.tasks.size > 0);
   const blockedMs = isBlocked ? nowMs : (before?.blockedMs ?? -Infinity);
   const attemptMs = backoffMs > 0 ? fromMs : Math.max(fromMs, blockedMs, kept.at(-1)?.madeMs ?? nowMs);
