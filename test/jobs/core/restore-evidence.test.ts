@@ -237,6 +237,23 @@ test('a schedule and its follower repeat no run, and go on', () => {
   assert.equal(on.launched.length, 12);
 });
 
+test('a run of a clock that was a day ahead does not replace the runs that start after the restore', () => {
+  const on = cluster();
+  on.apply({ ...WORK, schedule: '* * * * *' });
+  const restore = on.backUp();
+  on.cluster.jobs!.push({ type: 'ClockSet', at: on.world.nowMs, offsetMs: 86_400_000 });
+  on.advance(10_000);
+  assert.equal(on.launched.length, 1);
+
+  restore();
+  on.advance(20_000);
+  const dueAt = on.job('work').next_run!;
+  on.advance(dueAt * 1000 - on.world.nowMs + 70_000);
+
+  const { last_run: last, next_run: next } = on.job('work');
+  assert.deepEqual([on.launched.length, last?.state, last?.scheduled, next], [3, 'SUCCEEDED', dueAt + 60, dueAt + 120]);
+});
+
 test('no number is given twice, also if no source knows the jobs, and one backup is restored twice', () => {
   const on = cluster();
   on.apply(WORK);

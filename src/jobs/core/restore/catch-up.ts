@@ -85,7 +85,10 @@ export function beginLatestRun(
 ): Job {
   const { spec, changedMs, number } = job.stored;
   const run = latestRun(note, attempts);
-  if (run === null || !isLaterRun(job, run) || changedMs > findings.restoredMs) return job;
+  if (run === null || !isLaterRun(job, run)) return job;
+
+  // A change or a run since the restore is the latest, even if a clock that was ahead has dated the evidence later.
+  if (Math.max(changedMs, runBeginMs(job.stored)) > findings.restoredMs) return job;
 
   const earlier = attempts.filter((one) => !isSince(one, run.beginMs));
   replayAttempts(state, job, attemptsOfRun(state, findings, job, earlier), effects);
