@@ -88,6 +88,8 @@ export class Model {
   readonly batches = new Map<string, Batch>();
   /** A restore has loaded an earlier description of the service with a volume, which must not take effect. */
   isDatabaseOutdated = false;
+  /** A restore has loaded the owner's latest release, but a volume without an instance was last used by another. */
+  mayNeedDowngrade = false;
   /** By index of the service with a volume. */
   readonly volumes = new Map<number, { host: string; rows: string }>();
   /** Services of which no instance may end. */
@@ -199,6 +201,11 @@ export class Model {
     if (saved?.isListed !== true) {
       if (present !== undefined) present.isListed = false;
       return;
+    }
+
+    if (name === DB && isUpgraded && saved.release.id === present?.release.id) {
+      const lastRuns = [...this.volumes.keys()].map((index) => this.runsOf(DB, index).at(-1)!);
+      this.mayNeedDowngrade = lastRuns.some(({ facts: [release] }) => Number(release) !== saved.release.id);
     }
 
     const isSame = saved.release.id === present?.release.id && saved.owner === present.owner;

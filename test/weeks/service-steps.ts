@@ -66,14 +66,20 @@ async function applyServices(
   await succeed(world, owner, applying(world, jobs));
 }
 
-/** After a restore, the owner of the database applies its latest file, as the job's message asks. */
+/** After a restore, the owner of the database applies its latest file, or downgrades it, as the job's message asks. */
 export async function describeDatabase(world: World): Promise<void> {
-  const { model } = world;
-  if (!model.isDatabaseOutdated) return;
+  const { client, model } = world;
+  const { isDatabaseOutdated, mayNeedDowngrade } = model;
+  if (!isDatabaseOutdated && !mayNeedDowngrade) return;
 
   const { owner, release } = model.services.get(DB)!;
   model.isDatabaseOutdated = false;
-  await applyServices(world, owner, () => release, [DB]);
+  model.mayNeedDowngrade = false;
+  if (isDatabaseOutdated) await applyServices(world, owner, () => release, [DB]);
+  if (!mayNeedDowngrade) return;
+
+  const { message } = await client.job(DB);
+  if (message.includes(`mete release ${DB}`)) await succeed(world, owner, ['release', DB]);
 }
 
 /** A new release. Sometimes it crashes, and the master must roll it back. */
