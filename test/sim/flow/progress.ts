@@ -37,6 +37,12 @@ function isKeptBy(ledger: Ledger, holders: readonly Client[], client: Client): (
   return ({ offers }) => !hasQuota || [...offers].some((offer) => others.includes(offer.client));
 }
 
+/** The holders whose guarantee lasts against a client, because it has sent neither demand nor REVIVE. */
+function unaskedHolders(ledger: Ledger, gatherers: readonly Client[], client: Client): Client[] {
+  const hasAsked = client.statesDemand || client.revives.length > 0;
+  return hasAsked ? [] : gatherers.filter((holder) => isBelowGuarantee(ledger, holder));
+}
+
 /** Each holder in turn may keep an offer exclusive, and then its whole share. */
 function holdingMs({ clients }: Ledger, client: Client): number {
   return clients.filter((other) => other !== client && other.isHolder).length * 2 * (EXCLUSIVE_MS + INTERVAL_MS);
@@ -82,6 +88,7 @@ function obstacleOf(ledger: Ledger, gatherers: readonly Client[], client: Client
 
   const isBlockedBy = (holders: readonly Client[]) =>
     unfiltered.length - unfiltered.filter(isKeptBy(ledger, holders, client)).length < needed;
+  if (isBlockedBy(unaskedHolders(ledger, gatherers, client))) return 'never-asked';
   if (isBlockedBy(gatherers)) return 'gathering';
   return isBlockedBy(ledger.clients.filter(({ isHolder }) => isHolder)) ? 'exclusive-offers' : undefined;
 }
@@ -128,7 +135,10 @@ const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => 
   }
 
   function isUndecided(client: Client): boolean {
-    if (client.nextJob === undefined || obstacleOf(ledger, gatherers.current, client) === 'own-fragments') return false;
+    if (client.nextJob === undefined) return false;
+
+    const obstacle = obstacleOf(ledger, gatherers.current, client);
+    if (obstacle === 'own-fragments' || obstacle === 'never-asked') return false;
 
     const boundMs = longestWaitMs(mesosWaitOf(client)) + sum(extensionsOf(client).map(([, ms]) => ms));
     return boundMs < Infinity && waitOf(client) <= boundMs;
@@ -230,9 +240,7 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       client,
     );
     const isGathered = isKeptBy(ledger, gatherers.current, client);
-    const guaranteed = gatherers.current.filter((holder) => isBelowGuarantee(ledger, holder));
-    const isGuaranteed = isKeptBy(ledger, guaranteed, client);
-    const hasNeverAsked = !client.statesDemand && client.revives.length === 0;
+    const isGuaranteed = isKeptBy(ledger, unaskedHolders(ledger, gatherers.current, client), client);
     const isDemanded = clients.some((other) => other !== client && other.statesDemand && ledger.isWaiting(other));
 
     for (const agent of agents) {
@@ -243,7 +251,7 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
       wait.wasHeld ||= isHeld(agent);
       const mayBeGathered = nowMs - wait.sinceMs <= gatheredMs;
       if (mayBeGathered && isGathered(agent)) wait.excuse = { reason: 'gathering', atMs: nowMs };
-      else if (hasNeverAsked && isGuaranteed(agent)) wait.excuse = { reason: 'never-asked', atMs: nowMs };
+      else if (isGuaranteed(agent)) wait.excuse = { reason: 'never-asked', atMs: nowMs };
       else if (isDemanded && agent.unused.cpus < agent.size.cpus)
         wait.excuse = { reason: 'kept-for-demand', atMs: nowMs };
 
