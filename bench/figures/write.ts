@@ -1,6 +1,6 @@
 /**
- * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those with a WORD at the start of their name
- * or in their command; `headline` selects those of the README.
+ * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those whose name starts with a WORD. If no
+ * name does, it selects those with the WORD in their command; `headline` selects those of the README.
  * It then writes the tables and charts from the stored results. `--redraw` measures nothing.
  */
 import { writeFileSync } from 'node:fs';
@@ -12,10 +12,13 @@ const EXIT_USAGE = 64;
 
 const { values, positionals: words } = parseArgs({ options: { redraw: { type: 'boolean' } }, allowPositionals: true });
 const names = Object.keys(MEASUREMENTS) as MeasurementName[];
-const matches = (name: MeasurementName, word: string): boolean =>
-  word === 'headline'
-    ? HEADLINE.some((start) => name.startsWith(start))
-    : name.startsWith(word) || MEASUREMENTS[name].command.includes(word);
+
+function matches(name: MeasurementName, word: string): boolean {
+  if (word === 'headline') return HEADLINE.some((start) => name.startsWith(start));
+
+  const isName = names.some((other) => other.startsWith(word));
+  return isName ? name.startsWith(word) : MEASUREMENTS[name].command.includes(word);
+}
 
 const unknown = words.find((word) => !names.some((name) => matches(name, word)));
 if (unknown !== undefined) {
