@@ -183,6 +183,23 @@ void readHoldings(Operands& p) {
   }
 }
 
+void readClient(Operands& p) {
+  const HoldingTable& holdings = p.tables.holdings;
+  Output& output = p.tables.output;
+  const int client = p.client();
+  output.clear();
+  output.push(holdings.agentCount(client));
+
+  for (int agent = 0, left = holdings.agentCount(client); left > 0; agent++) {
+    const int place = holdings.find(agent, client);
+    if (place < 0) continue;
+
+    output.push(agent);
+    output.pushValue(holdings.value(agent, place));
+    left--;
+  }
+}
+
 void countHoldings(Operands& p) {
   const int client = p.client();
   p.tables.output.clear();
@@ -236,6 +253,7 @@ constexpr Operation LEDGER_OPERATIONS[] = {
     {Op::READ_FREE, readFree},
     {Op::READ_HOLDING, readHolding},
     {Op::READ_HOLDINGS, readHoldings},
+    {Op::READ_CLIENT, readClient},
     {Op::COUNT_HOLDINGS, countHoldings},
     {Op::FIND_REFUSALS, findRefusals},
     {Op::READ_REFUSAL, readRefusal},

@@ -67,8 +67,9 @@ struct Op {
     SET_AGENT_FAMILY = 63,
     STAGE_GRANTED = 64,
     SET_DECLINED = 65,
+    READ_CLIENT = 66,
     /** One more than the last code. */
-    END = 66,
+    END = 67,
   };
 };
 

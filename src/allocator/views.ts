@@ -66,14 +66,18 @@ export function viewAgent(state: AllocatorState, agent: AgentRecord): AgentView 
   return { id, hostname, active, whitelisted: isWhitelisted(state, agent), total, available, held, unavailability };
 }
 
-export function viewFramework(state: AllocatorState, framework: FrameworkRecord): FrameworkView {
-  const held: { agentId: string; role: string; resources: Resources }[] = [];
-  for (const agent of state.agents.values()) {
-    for (const client of framework.clients.values()) {
-      const resources = agent.heldBy(client);
-      if (!resources.isEmpty) held.push({ agentId: agent.id, role: client.role.name, resources });
-    }
+/** The holdings of a framework, in the order in which their agents were added. */
+function holdingsOf({ agents, ledger }: AllocatorState, framework: FrameworkRecord): FrameworkView['held'] {
+  const held: { agent: number; role: string; resources: Resources }[] = [];
+  for (const { index, role } of framework.clients.values()) {
+    for (const { agent, resources } of ledger.holdingsOf(index)) held.push({ agent, role: role.name, resources });
   }
+
+  held.sort((a, b) => agents.ordinals[a.agent]! - agents.ordinals[b.agent]!);
+  return held.map(({ agent, role, resources }) => ({ agentId: agents.ids[agent]!, role, resources }));
+}
+
+export function viewFramework(state: AllocatorState, framework: FrameworkRecord): FrameworkView {
   const demand = new Map<string, readonly DemandState[]>();
   for (const { role, demand: requests } of framework.clients.values()) {
     if (requests !== null) demand.set(role.name, requests.map(stateOf));
@@ -84,7 +88,7 @@ export function viewFramework(state: AllocatorState, framework: FrameworkRecord)
     roles: [...framework.roles],
     suppressedRoles: [...framework.suppressed],
     capabilities: [...framework.capabilities],
-    held,
+    held: holdingsOf(state, framework),
     demand,
   };
 }

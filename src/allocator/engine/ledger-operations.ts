@@ -150,6 +150,22 @@ function readHoldings(p: Operands): void {
   }
 }
 
+function readClient(p: Operands): void {
+  const { holdings, output } = p.tables;
+  const client = p.client();
+  output.clear();
+  output.push(holdings.agentCount(client));
+
+  for (let agent = 0, left = holdings.agentCount(client); left > 0; agent++) {
+    const place = holdings.find(agent, client);
+    if (place < 0) continue;
+
+    output.push(agent);
+    output.pushValue(holdings.value(agent, place));
+    left--;
+  }
+}
+
 function countHoldings(p: Operands): void {
   const { holdings, output } = p.tables;
   const client = p.client();
@@ -202,6 +218,7 @@ export const LEDGER_OPERATIONS: Handlers = [
   [Op.READ_FREE, readFree],
   [Op.READ_HOLDING, readHolding],
   [Op.READ_HOLDINGS, readHoldings],
+  [Op.READ_CLIENT, readClient],
   [Op.COUNT_HOLDINGS, countHoldings],
   [Op.FIND_REFUSALS, findRefusals],
   [Op.READ_REFUSAL, readRefusal],

@@ -170,6 +170,8 @@ export const Op = {
   STAGE_GRANTED: 64,
   /** client, 0 or 1: whether the client has declined an offer, so that families do not count for it. A new one has not. */
   SET_DECLINED: 65,
+  /** client. Output: the number of its holdings, then per holding, by the agents' numbers: agent, V. */
+  READ_CLIENT: 66,
 } as const;
 
 /** In the place of a value's length, this number repeats the last value that the same program has spelled out. */

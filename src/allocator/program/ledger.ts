@@ -21,15 +21,20 @@ export interface AgentHoldings {
   readonly holdings: readonly Resources[];
 }
 
+interface AgentResources {
+  readonly agent: number;
+  readonly resources: Resources;
+}
+
+const NO_HOLDINGS: AgentHoldings = { holders: [], holdings: [] };
+
 /** Flags for what is cached about an agent. Any change of the agent clears them. */
-const Known = { FREE: 1, OVERCOMMITTED: 2, UNCHANGED_SINCE_GRANT: 4 } as const;
+const Known = { FREE: 1, OVERCOMMITTED: 2, UNCHANGED_SINCE_GRANT: 4, HOLDINGS: 8 } as const;
 
 export class EngineLedger {
   private known = new Uint8Array(0);
   private readonly free: Resources[] = [];
-  /** The holdings that were read last, and their agent; -1: none. */
-  private lastHoldings: AgentHoldings = { holders: [], holdings: [] };
-  private lastAgent = -1;
+  private readonly held: AgentHoldings[] = [];
 
   constructor(
     readonly program: EngineProgram,
@@ -40,13 +45,11 @@ export class EngineLedger {
   /** Invalidates the cache for an agent. Call it when `Op.RELEASE` changes the agent, or when it is removed. */
   noteChange(agent: number): void {
     if (agent < this.known.length) this.known[agent] = 0;
-    if (agent === this.lastAgent) this.lastAgent = -1;
   }
 
   /** Invalidates the cache for an agent, and marks it as just granted. Call it for each grant of a cycle. */
   noteGrant(agent: number): void {
     this.reserve(agent);
-    this.noteChange(agent);
     this.known[agent] = Known.UNCHANGED_SINCE_GRANT;
   }
 
@@ -110,7 +113,8 @@ export class EngineLedger {
   }
 
   holdingsOn(agent: number): AgentHoldings {
-    if (agent === this.lastAgent) return this.lastHoldings;
+    this.reserve(agent);
+    if ((this.known[agent]! & Known.HOLDINGS) !== 0) return this.held[agent]!;
 
     const output = this.program.ask(Op.READ_HOLDINGS, agent);
     const holders: Client[] = [];
@@ -121,9 +125,20 @@ export class EngineLedger {
       holdings.push(this.codec.unpack(output, at + 1));
     }
 
-    this.lastAgent = agent;
-    this.lastHoldings = { holders, holdings };
-    return this.lastHoldings;
+    while (this.held.length <= agent) this.held.push(NO_HOLDINGS);
+    this.held[agent] = holders.length === 0 ? NO_HOLDINGS : { holders, holdings };
+    this.known[agent]! |= Known.HOLDINGS;
+    return this.held[agent]!;
+  }
+
+  /** The holdings of a client, in the order of the agents' numbers. */
+  holdingsOf(client: number): AgentResources[] {
+    const output = this.program.ask(Op.READ_CLIENT, client);
+    const holdings: AgentResources[] = [];
+    for (let left = output[0]!, at = 1; left > 0; left--, at = valueEnd(output, at + 1)) {
+      holdings.push({ agent: output[at]!, resources: this.codec.unpack(output, at + 1) });
+    }
+    return holdings;
   }
 
   holdsAnything(client: number): boolean {
@@ -146,7 +161,7 @@ export class EngineLedger {
     return refusals;
   }
 
-  refusal(refusal: number): { readonly agent: number; readonly resources: Resources } {
+  refusal(refusal: number): AgentResources {
     const output = this.program.ask(Op.READ_REFUSAL, refusal);
     return { agent: output[0]!, resources: this.codec.unpack(output, 1) };
   }

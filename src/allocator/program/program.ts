@@ -24,7 +24,13 @@ export interface SharedLot {
 
 /** The operations that take one or two numbers and have an output. */
 type Question = (typeof Op)[
-  'RELEASE_CLIENT' | 'READ_FREE' | 'READ_HOLDING' | 'READ_HOLDINGS' | 'COUNT_HOLDINGS' | 'READ_REFUSAL'];
+  | 'RELEASE_CLIENT'
+  | 'READ_FREE'
+  | 'READ_HOLDING'
+  | 'READ_HOLDINGS'
+  | 'READ_CLIENT'
+  | 'COUNT_HOLDINGS'
+  | 'READ_REFUSAL'];
 
 /** A request as an engine sees it; see `Op.SET_DEMAND`. */
 export interface ProgramRequest {

@@ -137,8 +137,7 @@ class Books {
   check(): void {
     for (const agent of AGENTS) this.checkAgent(agent);
     for (const client of CLIENTS) {
-      const count = this.agents.filter((model) => !model.of(client).isEmpty).length;
-      assert.equal(this.program.ask(Op.COUNT_HOLDINGS, client)[0], count);
+      this.checkClient(client);
       this.checkNode(FIRST_CLIENT_NODE + client, [client]);
     }
     this.checkNode(ROLE_NODE, CLIENTS);
@@ -216,6 +215,20 @@ class Books {
     for (const { client, value } of model.holdings) {
       assert.equal(output[at], client);
       assertEqual(codec.unpack(output, at + 1), value, 'held');
+      at = valueEnd(output, at + 1);
+    }
+  }
+
+  private checkClient(client: number): void {
+    const agents = AGENTS.filter((agent) => !this.agents[agent]!.of(client).isEmpty);
+    assert.equal(this.program.ask(Op.COUNT_HOLDINGS, client)[0], agents.length);
+
+    const output = this.program.ask(Op.READ_CLIENT, client);
+    assert.equal(output[0], agents.length);
+    let at = 1;
+    for (const agent of agents) {
+      assert.equal(output[at], agent);
+      assertEqual(this.encoding.codec.unpack(output, at + 1), this.agents[agent]!.of(client), 'held');
       at = valueEnd(output, at + 1);
     }
   }

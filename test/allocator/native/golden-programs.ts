@@ -236,6 +236,7 @@ function ledger(): string {
   script.answers([VALID, 1], ...launch, Op.RELEASE, 1);
   script.answers([VALID, 1, -1], ...launch, Op.RELEASE, 0);
   script.answers(task, Op.READ_HOLDING, 0, 0);
+  script.answers([1, 0, ...task], Op.READ_CLIENT, 0);
   script.refuses('operation 15 at 0 removes a client that holds resources', Op.REMOVE_CLIENT, 0);
 
   script.apply(Op.WITHHOLD, 0, ...packed([500]), Op.ADD_UNCLAIMED, 0, ...withPorts(1000, 1, 4));
