@@ -128,7 +128,7 @@ export class EngineLedger {
     while (this.held.length <= agent) this.held.push(NO_HOLDINGS);
     this.held[agent] = holders.length === 0 ? NO_HOLDINGS : { holders, holdings };
     this.known[agent]! |= Known.HOLDINGS;
-    return this.held[agent]!;
+    return this.held[agent];
   }
 
   /** The holdings of a client, in the order of the agents' numbers. */
