@@ -199,7 +199,9 @@ export class Model {
   private restoreService(name: string, saved: Service | undefined, isUpgraded: boolean): void {
     const present = this.services.get(name);
     if (saved?.isListed !== true) {
+      // A backup may have a service without its description. That returns, too, if it was deleted since.
       if (present !== undefined) present.isListed = false;
+      else if (saved !== undefined) this.services.set(name, saved);
       return;
     }
 
