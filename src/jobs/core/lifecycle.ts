@@ -88,12 +88,20 @@ interface Identity {
   readonly key: string | undefined;
 }
 
+/** Keeps the tasks of a lost job running until the next job adopts them: an unreachable agent reports them late. */
+function awaitAdoption({ findings }: ControllerState, lost: Job): void {
+  for (const { task } of lost.instances.values()) {
+    if (task !== null) findings?.decided.delete(task.id);
+  }
+}
+
 function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { number, key }: Identity): Job {
   const { nowMs, principal } = state;
   const former = state.jobs.get(spec.name);
   const { revision = 0, version = 0, runs, notifications, inputs, volumes, credential } = former?.stored ?? {};
   // The tasks of a lost job go on in the job that describes them.
   const isTakenBack = former !== undefined && isLost(former.stored.spec) && !isOver(former);
+  if (isTakenBack) awaitAdoption(state, former);
   if (former !== undefined && number === undefined && !isTakenBack) archive(state, former);
   if (former !== undefined) dropJob(state, former);
   const owner = defined({ principal: principal ?? undefined, key });

@@ -198,7 +198,7 @@ export interface ControllerState {
   findings: Findings | null;
   /** Returns other findings once agents prove a rollback (restore/rollback.ts). Null for a new registry. */
   readonly rollback: { check(): Findings | null; awaitsReport(agentId: AgentId, nowMs: number): boolean } | null;
-  /** Offers that wait for the completed tasks of their agent (restore/early-offers.ts). */
+  /** Offers that wait for the report of their agent's tasks (restore/early-offers.ts). */
   earlyOffers: readonly OfferMessage[];
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;

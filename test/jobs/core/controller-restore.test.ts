@@ -23,6 +23,21 @@ function running(spec: JobSpec, maxReportedTasks = 10_000): ControlledCluster {
   return on;
 }
 
+/** A restore has lost the description of this service, and then all agents have become unreachable. */
+function cutOffAndLost(spec: JobSpec): ControlledCluster {
+  const on = new ControlledCluster();
+  const restore = on.backUp();
+  on.apply(spec);
+  on.advance(SETTLE_MS);
+  restore();
+  on.advance(SETTLE_MS);
+
+  for (const agent of ['a1', 'a2']) on.network.cut('master', agent);
+  on.advance(10_000);
+  assert.equal(on.cluster.master.state.unreachableAgents.size, 2);
+  return on;
+}
+
 /** No task starts or ends during these steps. */
 function assertUndisturbed(on: ControlledCluster, ...steps: (() => void)[]): void {
   const before = [on.tasks(), on.launched.length];
@@ -92,7 +107,44 @@ for (const [kind, spec] of Object.entries(SERVICES)) {
     assert.equal(on.job(spec.name).state, 'RUNNING');
     assert.deepEqual(new Set(on.view(spec.name).volumes), new Set(volumes));
   });
+
+  test(`${kind} that the backup lacks is taken back after its agents were unreachable`, () => {
+    const on = cutOffAndLost(spec);
+
+    assertUndisturbed(
+      on,
+      () => on.network.healAll(),
+      () => on.apply(spec),
+    );
+    assert.deepEqual([on.job(spec.name).state, on.job(spec.name).running], ['RUNNING', 2]);
+  });
+
+  test(`${kind} that is applied again while its agents are unreachable takes its tasks back later`, () => {
+    const on = cutOffAndLost(spec);
+    const before = [...on.tasks().values()].flat();
+    assertUndisturbed(on, () => on.apply(spec));
+
+    on.network.healAll();
+    on.advance(SETTLE_MS);
+
+    // The first agent that returns may get the instance of the other, unless that is bound to its agent.
+    const kept = [...on.tasks().values()].flat().filter((id) => before.includes(id));
+    assert.ok(kept.length >= (spec === WEB ? 1 : 2), `of ${before.join()}, it has kept ${kept.join()}`);
+    assert.deepEqual([on.job(spec.name).state, on.job(spec.name).running], ['RUNNING', 2]);
+  });
 }
+
+test('a lost service that is deleted while its agents are unreachable does not return with them', () => {
+  const on = cutOffAndLost(WEB);
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(SETTLE_MS);
+  const { status, message } = on.call({ type: 'REMOVE', name: 'web' });
+  assert.equal(status, 200, message);
+
+  on.network.healAll();
+  on.advance(SETTLE_MS);
+  assert.deepEqual([on.infos(), on.cluster.jobs!.state.jobs.size], [[], 0]);
+});
 
 test('a drain does not wait for a service that the backup lacks to move', () => {
   const on = new ControlledCluster();

@@ -127,7 +127,8 @@ function repeatJob(state: ControllerState, { stored, versions }: Job, { number, 
 function addIfLost(state: ControllerState, findings: Findings, name: string, effects: ControllerEffects): void {
   const all = attemptsOf(findings, name);
   const evidence = evidenceFor(findings, name);
-  const running = foundTasks(findings, name).filter(({ task }) => !isTerminal(task.state));
+  const undecided = foundTasks(findings, name).filter(({ task }) => !findings.decided.has(task.id));
+  const running = undecided.filter(({ task }) => !isTerminal(task.state));
   const serving = running.flatMap(({ task }) => attemptsIn(task)).filter(isOfService);
   const run = serving.length > 0 ? null : latestRun(evidence.note, all);
   const note = evidence.note?.run.beginMs === run?.beginMs ? evidence.note : null;

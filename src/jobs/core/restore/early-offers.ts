@@ -1,9 +1,11 @@
 /**
  * The completed tasks of an agent may prove that the registry was rolled back (rollback.ts). So an offer that overtakes
  * them stays open for that round trip. Otherwise finished work could run again, or a former version on a volume.
+ * After a restore, an offer also waits until its agent is listed: the agent may have tasks and volumes to adopt.
  */
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { ControllerEffects } from '../events.js';
+import { isAgentLost, requestAgentList } from '../lost-agents.js';
 import type { ControllerState } from '../state.js';
 import { TIMERS } from '../timers.js';
 
@@ -15,11 +17,15 @@ export function usableOffers(
   received: readonly OfferMessage[],
   effects: ControllerEffects,
 ): readonly OfferMessage[] {
-  const { rollback, earlyOffers, driver, nowMs } = state;
-  const isEarly = ({ agentId }: OfferMessage): boolean => rollback?.awaitsReport(agentId, nowMs) === true;
+  const { rollback, findings, earlyOffers, driver, nowMs } = state;
+  const isUnlisted = ({ agentId }: OfferMessage): boolean => findings !== null && isAgentLost(state, agentId);
+  const isEarly = (offer: OfferMessage): boolean =>
+    isUnlisted(offer) || rollback?.awaitsReport(offer.agentId, nowMs) === true;
   if (earlyOffers.length === 0 && !received.some(isEarly)) return received;
 
   const offers = [...earlyOffers.filter(({ id }) => driver.offers.has(id)), ...received];
+  if (offers.some(isUnlisted)) requestAgentList(state, effects);
+
   const earlyGangs = new Set(offers.filter(isEarly).map(({ gang }) => gang));
   const waits = (offer: OfferMessage): boolean =>
     offer.gang === undefined ? isEarly(offer) : earlyGangs.has(offer.gang);

@@ -55,7 +55,7 @@ export interface Findings extends AllEvidence {
   areAgentsAwaited: boolean;
   /** This leader or a former one has waited for the agents. */
   isSettled: boolean;
-  /** The tasks that no job has adopted, by the name of their job. */
+  /** The tasks that no job has adopted, and those that a lost or held job needs later; by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
   /** The statuses that call tasks of the backup lost. They count only if no agent reports the real end. */
   readonly missing: Map<TaskId, TaskStatus>;
@@ -128,9 +128,13 @@ export function collectFindings(findings: Findings, agent: Agent): void {
   const { tasks, volumes, frameworks } = findings;
   for (const task of agent.tasks) {
     const { id, framework, role } = task;
-    if (framework.info.runsJobs !== true || !isUndecided(findings, id)) continue;
+    const owner = framework.info.runsJobs === true ? ownerIn(id) : null;
+    if (owner === null) continue;
 
-    const { name, index } = ownerIn(id)!;
+    // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.
+    const { name, index } = owner;
+    if (!isUndecided(findings, id) && tasks.get(name)?.has(id) !== true) continue;
+
     const principal = framework.info.principal ?? null;
     for (const attempt of attemptsIn(task)) addAttempt(findings, name, attempt);
     if (!frameworks.has(principal)) frameworks.set(principal, framework.id);
@@ -166,7 +170,7 @@ function areReportsAwaited({ isSettled, isHistoryAwaited }: Findings, { reports,
   return [...reports.unrequested, ...reports.requested].some((id) => (agents.get(id)?.link ?? null) !== null);
 }
 
-/** Ends the waits whose time is over, and forgets the volumes of lost agents. Returns whether there is news. */
+/** Ends the waits whose time is over, and forgets the volumes of removed agents. Returns whether there is news. */
 export function updateFindings(
   findings: Findings,
   master: MasterState,
@@ -181,7 +185,10 @@ export function updateFindings(
   const hasResults = collectCompleted(findings, master);
 
   for (const volumes of findings.volumes.values()) {
-    for (const { id, agent } of volumes.values()) if (master.agents.get(agent.id) !== agent) volumes.delete(id);
+    for (const { id, agent } of volumes.values()) {
+      const mayExist = master.agents.get(agent.id) === agent || master.unreachableAgents.has(agent.id);
+      if (!mayExist) volumes.delete(id);
+    }
   }
   return hasResults || isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
 }
