@@ -134,6 +134,21 @@ for (const [kind, spec] of Object.entries(SERVICES)) {
   });
 }
 
+for (const spec of [{ ...WEB, unreachable: 'wait' } as const, DB]) {
+  test(`a lost ${spec.name} that waits for unreachable agents starts no instance on another agent`, () => {
+    const on = cutOffAndLost(spec);
+    on.cluster.addAgent('spare', 'cpus:8;mem:4096;disk:1000;ports:[31000-31009]', '');
+
+    assertUndisturbed(
+      on,
+      () => on.apply(spec),
+      () => on.failOver(),
+      () => on.network.healAll(),
+    );
+    assert.deepEqual([on.job(spec.name).state, on.listed(spec.name).length], ['RUNNING', 2]);
+  });
+}
+
 test('a lost service that is deleted while its agents are unreachable does not return with them', () => {
   const on = cutOffAndLost(WEB);
   on.call({ type: 'STOP', name: 'web' });

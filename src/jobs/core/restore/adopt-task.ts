@@ -10,7 +10,7 @@ import { addInstance, describeEnd, newTask, setCancelled, setHealthy, setPhase }
 import { layoutOf } from '../layout.js';
 import { hasHealth, isService } from '../policies.js';
 import { hasTrailers, recoverTrailers } from '../ranges.js';
-import { amend, type ControllerState, type Instance, type InstanceTask, isWanted, type Job } from '../state.js';
+import { amend, type ControllerState, hostOf, type Instance, type InstanceTask, isWanted, type Job } from '../state.js';
 import { retire } from '../update.js';
 import type { FoundTask } from './findings.js';
 
@@ -64,7 +64,8 @@ function adoptHealth(state: ControllerState, instance: Instance, own: InstanceTa
   const ports = discovery?.ports?.flatMap(({ name = '', number }) =>
     names.includes(name) ? [[name, number] as const] : [],
   );
-  own.address = { hostname: task.agent!.info.hostname, ports: Object.fromEntries(ports ?? []) };
+  const hostname = task.agent?.info.hostname ?? hostOf(state, task.agentId);
+  own.address = { hostname, ports: Object.fromEntries(ports ?? []) };
   own.isChecked = healthCheck !== undefined;
 
   const isHealthy = task.state === 'TASK_RUNNING' && (task.statuses.at(-1)?.healthy ?? !own.isChecked);

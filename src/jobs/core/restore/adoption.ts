@@ -20,7 +20,7 @@ import type { ControllerEffects } from '../events.js';
 import { setPhase, updateRequest } from '../instances.js';
 import { dropJob, stopJob } from '../lifecycle.js';
 import { isNumberName, skipNumbers } from '../numbers.js';
-import { isLost, isOutdated, isService } from '../policies.js';
+import { isLost, isOutdated, isService, waitsForAgents } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
 import { resumeSchedule } from '../schedule.js';
 import { amend, type ControllerState, hasTasks, isOver, isRegular, type Job, roleOf } from '../state.js';
@@ -70,13 +70,23 @@ function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' 
   return isRegular(job, index) || spec.tasks !== undefined ? 'adopt' : 'leave';
 }
 
+/** In the order of their launches. A service that waits for unreachable agents also takes the tasks that they had. */
+function tasksToJudge({ unreachable }: ControllerState, findings: Findings, { stored: { spec } }: Job): FoundTask[] {
+  const isAwaited = ({ task }: FoundTask): boolean =>
+    task.agent === null && unreachable.has(task.agentId) && !findings.decided.has(task.id);
+  const known = isService(spec) && waitsForAgents(spec) ? [...(findings.tasks.get(spec.name)?.values() ?? [])] : [];
+
+  const tasks = [...foundTasks(findings, spec.name), ...known.filter(isAwaited)];
+  return tasks.sort((a, b) => launchMsIn(a.task.id) - launchMsIn(b.task.id));
+}
+
 /** Returns whether the job has adopted a task. */
 function adoptTasks(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): boolean {
   const { spec, revision, inherited } = job.stored;
   const hosts: Record<string, string> = {};
   let hasAdopted = false;
 
-  for (const found of foundTasks(findings, spec.name).sort((a, b) => launchMsIn(a.task.id) - launchMsIn(b.task.id))) {
+  for (const found of tasksToJudge(state, findings, job)) {
     const { task, principal } = found;
     const known = state.byTask.get(task.id);
     // The status that has split this range was acknowledged after the backup, and is not sent again.
