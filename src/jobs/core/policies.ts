@@ -7,6 +7,9 @@ import { msOf } from '../../framework/task/core/template.js';
 import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
+/** A clock that goes back by more than this was wrong, so schedules count the times that it has passed again. */
+export const CORRECTION_MS = 3 * 3_600_000;
+
 /** The position of each of `indices` in their ascending order. */
 const positionsOf = cached(
   ({ indices = '' }: JobSpec): ReadonlyMap<number, number> =>

@@ -8,14 +8,13 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredRun } from '../../protocol/stored/jobs.js';
 import type { ControllerEffects } from './events.js';
 import { notify } from './notify.js';
+import { CORRECTION_MS } from './policies.js';
 import { announceRun, resetInstances } from './runs.js';
 import { amend, type ControllerState, isBetweenRuns, type Job, lastRunOf, timeOfDayMs } from './state.js';
 import { timerOf } from './timers.js';
 import { matchCount } from './update.js';
 
 const MAX_RUNS = 20;
-/** A clock that goes back by more than this was wrong, so the times that it has passed count again. */
-const CORRECTION_MS = 3 * 3_600_000;
 
 /** The times of a schedule; null without one, or if this master does not know its time zone. */
 function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterator<number, never> | null {

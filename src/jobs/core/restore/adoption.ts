@@ -28,12 +28,20 @@ import { handleStatus } from '../statuses.js';
 import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
-import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
+import {
+  addLostJobs,
+  attemptsOf,
+  attemptsOfRun,
+  beginLatestRun,
+  passOverMisdated,
+  predecessorsFirst,
+} from './catch-up.js';
 import { type Attempt, attemptsIn, isSince } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, foundVolumes } from './findings.js';
 import { runBeginMs } from './job-run.js';
 import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
+import { misdatedFromMs } from './misdated.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
@@ -126,13 +134,14 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const { name } = given.stored.spec;
   const isOwn = (owner: Pick<Attempt, 'principal' | 'role'>): boolean =>
     owner.role === roleOf(given) && mayAdopt(state, owner);
-  const attempts = attemptsOf(findings, name).filter((one) => isOwn(one) && !isOfService(one));
+  const own = attemptsOf(findings, name).filter((one) => isOwn(one) && !isOfService(one));
+  const attempts = passOverMisdated(state, findings, given, own, effects);
   const evidence = findings.evidence.get(name);
   if (evidence === undefined) return [given, false];
 
   const { note: latest, marks, removal } = evidence;
-  const note =
-    latest !== null && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
+  const isDated = latest !== null && latest.run.beginMs < misdatedFromMs(state, findings, given);
+  const note = isDated && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
   const job = beginLatestRun(state, findings, given, note, attempts, effects);
   const { changedMs } = job.stored;
   const ofRun = attemptsOfRun(state, findings, job, attempts);

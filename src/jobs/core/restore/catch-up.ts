@@ -16,6 +16,7 @@ import { addAttempt, type Attempt, attemptsIn, evidenceFor, isSince, latestHash,
 import { type Findings, foundTasks } from './findings.js';
 import { type JobRun, runBeginMs } from './job-run.js';
 import { addLostJob, isOfService } from './lost-jobs.js';
+import { latestBeginMs, misdatedFromMs } from './misdated.js';
 import type { JobNote } from './notes.js';
 import { beginRunAt, lastLaunchOf, replayAttempts } from './replay.js';
 
@@ -69,9 +70,26 @@ export function attemptsOfRun(
   return attempts.filter((one) => !running.has(one.id) && (isKnown(one) || (hasBegun(one) && isSameWork(one))));
 }
 
-function isLaterRun({ stored }: Job, { beginMs, number, revision }: JobRun): boolean {
+/** Returns the attempts without the ended ones of misdated runs. A job that is in such a run takes their results. */
+export function passOverMisdated(
+  state: ControllerState,
+  findings: Findings,
+  job: Job,
+  attempts: readonly Attempt[],
+  effects: ControllerEffects,
+): Attempt[] {
+  const fromMs = misdatedFromMs(state, findings, job);
+  const isMisdated = (one: Attempt): boolean => one.end !== null && isSince(one, fromMs);
+
+  if (runBeginMs(job.stored) >= fromMs) {
+    replayAttempts(state, job, attemptsOfRun(state, findings, job, attempts.filter(isMisdated)), effects);
+  }
+  return attempts.filter((one) => !isMisdated(one));
+}
+
+function isLaterRun({ stored }: Job, ownBeginMs: number, { beginMs, number, revision }: JobRun): boolean {
   const isOther = stored.spec.schedule !== undefined || number !== (stored.number ?? 0) || revision !== stored.revision;
-  return isOther && beginMs > runBeginMs(stored);
+  return isOther && beginMs !== runBeginMs(stored) && beginMs > ownBeginMs;
 }
 
 /** Begins the latest run, if the backup has an earlier one. Returns the job that has the name from then on. */
@@ -85,10 +103,11 @@ export function beginLatestRun(
 ): Job {
   const { spec, changedMs, number } = job.stored;
   const run = latestRun(note, attempts);
-  if (run === null || !isLaterRun(job, run)) return job;
+  const ownBeginMs = latestBeginMs(state, findings, job);
+  if (run === null || !isLaterRun(job, ownBeginMs, run)) return job;
 
   // A change or a run since the restore is the latest, even if a clock that was ahead has dated the evidence later.
-  if (Math.max(changedMs, runBeginMs(job.stored)) > findings.restoredMs) return job;
+  if (Math.max(changedMs, ownBeginMs) > findings.restoredMs) return job;
 
   const earlier = attempts.filter((one) => !isSince(one, run.beginMs));
   replayAttempts(state, job, attemptsOfRun(state, findings, job, earlier), effects);

@@ -9,6 +9,7 @@ import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
+import { CORRECTION_MS } from '../policies.js';
 import { type JobRun, type Labels, runIn } from './job-run.js';
 import type { JobNote, Mark } from './notes.js';
 import { stampIn } from './task-stamp.js';
@@ -57,6 +58,7 @@ export interface Evidence {
 }
 
 export interface AllEvidence {
+  readonly restoredMs: number;
   /** By the name of the job. */
   readonly evidence: Map<string, Evidence>;
   /** Each needs a controller. */
@@ -115,8 +117,10 @@ export function addNote(all: AllEvidence, note: JobNote): void {
   if (note.isOfService === true) return addVolumeUses(evidence, note);
 
   const { note: former } = evidence;
+  // The note of a misdated run (misdated.ts) yields to any that follows it.
+  const isComparable = former !== null && (former.run.scheduledMs ?? 0) < all.restoredMs + CORRECTION_MS;
   // A master that was restored earlier may have noted the state of its backup.
-  if (former !== null && (run.beginMs - former.run.beginMs || changedMs - former.changedMs) < 0) return;
+  if (isComparable && (run.beginMs - former.run.beginMs || changedMs - former.changedMs) < 0) return;
 
   if (former?.run.beginMs !== run.beginMs) evidence.marks = [];
   evidence.note = note;

@@ -40,7 +40,6 @@ export interface FoundVolume extends Found {
 }
 
 export interface Findings extends AllEvidence {
-  readonly restoredMs: number;
   /** The backup was made at this time or later. */
   readonly backupMs: number;
   /** The numbers that jobs may have got between backup and restore. */
