@@ -23,6 +23,11 @@ function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterat
   return zone === null ? null : timesAfter(parseCron(schedule!), zone, afterMs);
 }
 
+/** The next run is due by this time at the latest, unless a wrong clock has planned it. */
+export function latestDueMs(state: ControllerState, spec: JobSpec, nowMs: number): number {
+  return timesOf(state, spec, nowMs + CORRECTION_MS)?.next().value ?? Infinity;
+}
+
 /** Plans the next run after a change of the schedule. */
 export function reschedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, stopped, runs = [] } = job.stored;
@@ -48,8 +53,8 @@ export function resumeSchedule(state: ControllerState, job: Job, effects: Contro
   passRecordedRuns(state, job);
 
   const { spec, dueMs = 0 } = job.stored;
-  const limitMs = timeOfDayMs(state) + CORRECTION_MS;
-  if (dueMs <= limitMs || dueMs <= (timesOf(state, spec, limitMs)?.next().value ?? Infinity)) {
+  const nowMs = timeOfDayMs(state);
+  if (dueMs <= nowMs + CORRECTION_MS || dueMs <= latestDueMs(state, spec, nowMs)) {
     awaitRun(state, job, effects);
     return;
   }

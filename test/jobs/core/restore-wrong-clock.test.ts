@@ -105,3 +105,25 @@ for (const { fate, runMs, afterMs } of RESTORES) {
     assert.deepEqual(outcomeOf('restore'), outcomeOf('failover'));
   });
 }
+
+for (const hasHistory of [true, false]) {
+  test(`a daily run that a wrong clock has started early is not repeated${hasHistory ? '' : ', without a history'}`, () => {
+    const on = cluster(10_000);
+    const dueAt = on.job('work').next_run! + 60;
+    const due = new Date(dueAt * 1000);
+    on.apply({ ...WORK, schedule: `${due.getUTCMinutes()} ${due.getUTCHours()} * * *` });
+    const restore = on.backUp();
+
+    setClock(on, DAY_MS);
+    on.advance(RUN_MS + 1000);
+    setClock(on, 0);
+    on.advance(120_000);
+
+    if (!hasHistory) on.notes.length = 0;
+    restore();
+    on.advance(60_000);
+
+    const { last_run: run, next_run: next } = on.job('work');
+    assert.deepEqual([on.launched.length, run?.scheduled, next], [1, dueAt, dueAt + DAY_MS / 1000]);
+  });
+}

@@ -41,7 +41,7 @@ import { type Findings, type FoundTask, foundTasks, foundVolumes } from './findi
 import { runBeginMs } from './job-run.js';
 import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
-import { misdatedFromMs } from './misdated.js';
+import { misdatedTest } from './misdated.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
@@ -140,7 +140,8 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   if (evidence === undefined) return [given, false];
 
   const { note: latest, marks, removal } = evidence;
-  const isDated = latest !== null && latest.run.beginMs < misdatedFromMs(state, findings, given);
+  const isMisdated = misdatedTest(state, findings, given);
+  const isDated = latest !== null && !isMisdated(latest.run.beginMs);
   const note = isDated && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
   const job = beginLatestRun(state, findings, given, note, attempts, effects);
   const { changedMs } = job.stored;

@@ -12,11 +12,20 @@ import { isNumberName } from '../numbers.js';
 import { announceRun } from '../runs.js';
 import { amend, type ControllerState, isIdle, type Job, setHeld } from '../state.js';
 import { matchCount } from '../update.js';
-import { addAttempt, type Attempt, attemptsIn, evidenceFor, isSince, latestHash, latestRun } from './evidence.js';
+import {
+  addAttempt,
+  type Attempt,
+  attemptsIn,
+  beginMsOfAttempt,
+  evidenceFor,
+  isSince,
+  latestHash,
+  latestRun,
+} from './evidence.js';
 import { type Findings, foundTasks } from './findings.js';
 import { type JobRun, runBeginMs } from './job-run.js';
 import { addLostJob, isOfService } from './lost-jobs.js';
-import { latestBeginMs, misdatedFromMs } from './misdated.js';
+import { latestBeginMs, misdatedTest } from './misdated.js';
 import type { JobNote } from './notes.js';
 import { beginRunAt, lastLaunchOf, replayAttempts } from './replay.js';
 
@@ -78,13 +87,13 @@ export function passOverMisdated(
   attempts: readonly Attempt[],
   effects: ControllerEffects,
 ): Attempt[] {
-  const fromMs = misdatedFromMs(state, findings, job);
-  const isMisdated = (one: Attempt): boolean => one.end !== null && isSince(one, fromMs);
+  const isMisdated = misdatedTest(state, findings, job);
+  const isPassed = (one: Attempt): boolean => one.end !== null && isMisdated(beginMsOfAttempt(one));
 
-  if (runBeginMs(job.stored) >= fromMs) {
-    replayAttempts(state, job, attemptsOfRun(state, findings, job, attempts.filter(isMisdated)), effects);
+  if (isMisdated(runBeginMs(job.stored))) {
+    replayAttempts(state, job, attemptsOfRun(state, findings, job, attempts.filter(isPassed)), effects);
   }
-  return attempts.filter((one) => !isMisdated(one));
+  return attempts.filter((one) => !isPassed(one));
 }
 
 function isLaterRun({ stored }: Job, ownBeginMs: number, { beginMs, number, revision }: JobRun): boolean {

@@ -175,10 +175,15 @@ export function latestRun(note: JobNote | null, attempts: readonly Attempt[]): J
   return runs.reduce<JobRun | null>((latest, run) => (run.beginMs >= (latest?.beginMs ?? 0) ? run : latest), null);
 }
 
+/** When the run of a task began; without a label, when the task began. */
+export function beginMsOfAttempt(attempt: Attempt): number {
+  // The times in ids run ahead of the clock while more than one task starts in a millisecond.
+  return runOfAttempt(attempt)?.beginMs ?? Math.min(launchMsIn(attempt.id), attempt.startedMs);
+}
+
 /** Whether a task belongs to the run that began at this time, or to a later one. */
 export function isSince(attempt: Attempt, beginMs: number): boolean {
-  // The times in ids run ahead of the clock while more than one task starts in a millisecond.
-  return (runOfAttempt(attempt)?.beginMs ?? Math.min(launchMsIn(attempt.id), attempt.startedMs)) >= beginMs;
+  return beginMsOfAttempt(attempt) >= beginMs;
 }
 
 /** The `workHashOf` of the latest description; null if no source has it. */
