@@ -108,6 +108,20 @@ test('each index has its status, output, files, kill, retry and history', native
   await cluster.isIdle();
 });
 
+test('an index that is killed early in its range gets the notice in its file, and no other', native, async () => {
+  for (const last of [20, 30, 40]) {
+    const name = `noticed-${last}`;
+    const log = join(ground.directory, `${name}.`);
+    const stop = `curl -sf -X POST "http://${cluster.master}/jobs/${name}/stop" > /dev/null`;
+    const script = `if [ $METE_INDEX = ${last} ]; then ${stop}; sleep 600; fi`;
+    await submit(name, 200, script, '--parallelism', '1', '--stdout', `${log}%a`);
+
+    await until(name, 'its end', ({ state, running }) => state === 'STOPPED' && running === 0);
+    const noticed = upTo(last + 1).filter((index) => readFileSync(`${log}${index}`, 'utf8').includes('CANCELLED AT'));
+    assert.deepEqual(noticed, [last]);
+  }
+});
+
 test('only the index that exceeds the timeout fails', native, async () => {
   const starts = await submit('late', 150, '[ $METE_INDEX != 120 ] || exec sleep 1000', '--timeout', '3secs');
   const { instances, succeeded } = await until('late', 'the end', ({ state }) => state === 'FAILED');

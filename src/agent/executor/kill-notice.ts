@@ -19,20 +19,34 @@ export interface NoticedTask {
   noticePlace: ProbePlace | null;
 }
 
-/** The notice goes first, since the container of a task ends with its command. Its time is part of the grace period. */
-export function killAfterNotice(task: NoticedTask, graceMs: number, cause: KillCause): void {
+async function writeNotice(task: NoticedTask, value: string, cause: KillCause, maxMs: number): Promise<void> {
+  const endMs = performance.now() + maxMs;
+  // The notice goes to the file of one index, and a young range has not yet reported which one runs.
+  if (task.noticePlace === null && (await task.handle?.seal?.(maxMs)) !== true) return;
+
   const { info, noticePlace: place } = task;
-  const value = labelValue(info.labels, KILL_NOTICE_LABEL) ?? (cause === 'preemption' ? PREEMPTED : undefined);
   task.noticePlace = null;
-  if (value === undefined || place === null || graceMs === 0) return task.handle?.kill(graceMs);
+  if (place === null) return;
 
   const variables = [{ name: KILL_CAUSE_VARIABLE, value: cause as string }];
   const first = rangeOf(info)?.first;
   if (first !== undefined) variables.push({ name: 'METE_INDEX', value: String(first + (place.range?.succeeded ?? 0)) });
 
-  const endMs = performance.now() + graceMs;
   const probe = { type: 'COMMAND', command: { value, environment: { variables } } } as const;
-  void runProbe(probe, place, Math.min(MAX_NOTICE_MS, graceMs / 2), new AbortController().signal).then(() =>
+  await runProbe(probe, place, Math.max(1, endMs - performance.now()), new AbortController().signal);
+}
+
+/** The notice goes first, since the container of a task ends with its command. Its time is part of the grace period. */
+export function killAfterNotice(task: NoticedTask, graceMs: number, cause: KillCause): void {
+  const value = labelValue(task.info.labels, KILL_NOTICE_LABEL) ?? (cause === 'preemption' ? PREEMPTED : undefined);
+  const mayHavePlace = task.noticePlace !== null || task.handle?.seal !== undefined;
+  if (value === undefined || !mayHavePlace || graceMs === 0) {
+    task.noticePlace = null;
+    return task.handle?.kill(graceMs);
+  }
+
+  const endMs = performance.now() + graceMs;
+  void writeNotice(task, value, cause, Math.min(MAX_NOTICE_MS, graceMs / 2)).then(() =>
     task.handle?.kill(Math.max(1, endMs - performance.now())),
   );
 }

@@ -18,4 +18,9 @@ export interface TaskHandle {
   kill(graceMs: number): void;
   /** Only commands take signals, and only while they run. */
   signal?(signal: TaskSignal): void;
+  /**
+   * Only for a range, and before a kill: starts no further index, and waits up to `maxMs` for its event `running`.
+   * Resolves to false if the task has ended.
+   */
+  seal?(maxMs: number): Promise<boolean>;
 }

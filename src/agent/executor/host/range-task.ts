@@ -1,4 +1,5 @@
 /** Runs the task of a range of indices (src/protocol/messages/ranges.ts) with the launcher's runner. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LaunchedProcess } from '../../../containers/launch/launcher.js';
 import {
   firstIndexLaunch,
@@ -17,6 +18,8 @@ import type { TaskEvents, TaskHandle } from '../task-handle.js';
 
 /** The interval of reads of the runner's events, after the time limit of the range. */
 const POLL_MS = 50;
+/** The same interval while a kill waits for the last index. */
+const SEAL_POLL_MS = 2;
 
 /** As `startCommandTask`; `running` comes when the last index of the range is known. REQUIRES: `isRange`. */
 export function startRangeTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
@@ -25,6 +28,7 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
   let runner: LaunchedProcess | null = null;
   let place: ProbePlace | null = null;
   let isReported = false;
+  let hasEnded = false;
   let timer: NodeJS.Timeout | undefined;
 
   /** Reports TASK_RUNNING once: when the range is sealed, or with `isForced` at once. */
@@ -62,6 +66,7 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
         else check(started, true);
       },
       ended: (report) => {
+        hasEnded = true;
         if (place === null) return events.ended(report);
         const { exit, succeededMs } = check(place, true);
         if (exit === null) return events.ended(report);
@@ -78,6 +83,15 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
       // The command of an index is a child of the runner, and leads a session.
       const command = listProcesses().find(({ pid, parent, session }) => parent === runner?.pid && session === pid);
       if (command !== undefined) signalProcess(command.pid, `SIG${wanted.signal}`);
+    },
+    seal: async (maxMs) => {
+      const endMs = performance.now() + maxMs;
+      const isOpen = (): boolean => place !== null && !isReported && !check(place, false).isSealed;
+
+      // The runner does not pass this signal on to its command.
+      if (isOpen()) runner?.signal('SIGTERM', 'process');
+      while (isOpen() && performance.now() < endMs) await sleep(SEAL_POLL_MS);
+      return !hasEnded;
     },
     kill: (graceMs) => {
       // The runner must get the signal before its command ends by it, or it would not grant the grace period.
