@@ -160,6 +160,8 @@ def main(master, agent):
     driver = MesosOperatorMasterDriver(master, watcher)
     driver.start()
     try:
+        # The driver subscribes in its own thread, and gets no event from before.
+        wait_for(lambda: driver.connected)
         master_calls(driver, watcher)
     finally:
         driver.stop()
