@@ -24,6 +24,7 @@ export const RELEASES = [
   'd5a9dc66',
   '3f7dd5c2',
   '400325b5',
+  '3b598ac1',
 ];
 
 const PROGRAM = `#!/usr/bin/env node

@@ -23,8 +23,8 @@ import { postgresPrograms } from './postgres.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
-/** 0.5.0 */
-const FORMER_RELEASE = '400325b5';
+/** 0.6.0 */
+const FORMER_RELEASE = '3b598ac1';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
