@@ -14,10 +14,10 @@ const launched = (agent: AgentPeer) => agent.take('RUN_TASK').map((run) => run.t
 const ends = (peer: FrameworkPeer) => peer.statuses().map(({ state, reason }) => `${state} ${reason}`);
 
 /** The only agent is in an optimistic offer of `holder`, and in an exclusive one of `other`. */
-function race() {
+function race(holderInfo = {}) {
   const world = new RespondingWorld();
   const agent = world.agent(AGENT);
-  const holder = world.framework({ name: 'holder' });
+  const holder = world.framework({ name: 'holder', ...holderInfo });
   world.settle();
   const other = world.framework({ name: 'other' });
 
@@ -86,6 +86,67 @@ test('a waiting ACCEPT wins when the other offer becomes optimistic, and later c
   assert.deepEqual(agent.types(), ['RUN_TASK', 'KILL_TASK']);
   assert.deepEqual(ends(holder), ['TASK_STAGING REASON_RECONCILIATION']);
   assert.equal(other.take('RESCIND').length, 1);
+});
+
+const TWO_ROLES = { roles: ['a', 'b'], capabilities: [{ type: 'MULTI_ROLE' }] };
+const infoOf = ({ id }) => ({ user: 'nobody', name: 'holder', id, ...TWO_ROLES });
+
+/** What a framework does while its ACCEPT in `role` waits, and whether that removes the ACCEPT's filter. */
+const AFTER_ACCEPT = [
+  ['nothing', () => {}, false],
+  ['REVIVE', (holder) => holder.send({ type: 'REVIVE' }), true],
+  ['REVIVE of its role', (holder, role) => holder.send({ type: 'REVIVE', roles: [role] }), true],
+  [
+    'REVIVE of another role',
+    (holder, role) => holder.send({ type: 'REVIVE', roles: [role === 'a' ? 'b' : 'a'] }),
+    false,
+  ],
+  ['an update', (holder) => holder.send({ type: 'UPDATE_FRAMEWORK', frameworkInfo: infoOf(holder) }), false],
+  [
+    'an update that ends a suppression',
+    (holder) => holder.send({ type: 'SUPPRESS' }).send({ type: 'UPDATE_FRAMEWORK', frameworkInfo: infoOf(holder) }),
+    true,
+  ],
+] as const;
+
+/** Lets the ACCEPT of `holder` go ahead, and returns the cpus that it is then offered in this role. */
+function restAfterRace({ world, agent, holder, other, exclusive }, role) {
+  other.send({ type: 'SUPPRESS' });
+  decline(other, [exclusive]);
+  assert.deepEqual(launched(agent), ['mine']);
+
+  let cpus = 0;
+  for (let second = 0; second < 30; second++) {
+    world.advance(1000);
+    const offers = holder.offers();
+    cpus += cpusOf(offers.filter(({ allocationInfo }) => allocationInfo.role === role));
+    for (const offer of offers) holder.accept([offer], [], 3600);
+  }
+  return cpus;
+}
+
+function acceptForAnHour({ holder, held }) {
+  holder.accept([held], [{ type: 'LAUNCH', launch: { taskInfos: [task('mine', held, 'cpus:1;mem:64')] } }], 3600);
+}
+
+for (const [what, act, isRemoved] of AFTER_ACCEPT) {
+  test(`the filter of a waiting ACCEPT ${isRemoved ? 'is cancelled by' : 'holds after'} ${what}`, () => {
+    const play = race(TWO_ROLES);
+    const { role } = play.held.allocationInfo;
+    acceptForAnHour(play);
+    act(play.holder, role);
+
+    assert.equal(restAfterRace(play, role), isRemoved ? 3 : 0);
+  });
+}
+
+test('the filter of a waiting ACCEPT is cancelled by a failover of its framework', () => {
+  const play = race({ ...TWO_ROLES, failoverTimeoutSeconds: 60 });
+  acceptForAnHour(play);
+  play.holder.close();
+  const holder = play.world.framework(infoOf(play.holder));
+
+  assert.equal(restAfterRace({ ...play, holder }, play.held.allocationInfo.role), 3);
 });
 
 test('a waiting ACCEPT fails when its agent leaves, and is dropped when its framework does', () => {

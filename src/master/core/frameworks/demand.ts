@@ -5,6 +5,7 @@ import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { roleRefusal } from '../../../resources/role-name.js';
 import type { MasterEffect } from '../events.js';
 import { noteRevive, updateRecipients } from '../flow/recipients.js';
+import { cancelWaitingFilters } from '../optimistic/revived-accepts.js';
 import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { changeQueue } from './queue.js';
@@ -73,8 +74,10 @@ function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: Rejec
 }
 
 /** Removes the framework's offer filters and resumes its offers in these roles. An empty list means all roles. */
-function resume({ allocator }: MasterState, framework: Framework, roles: readonly string[]): void {
-  allocator.reviveOffers(framework.id, roles);
+function resume(state: MasterState, framework: Framework, roles: readonly string[]): void {
+  state.allocator.reviveOffers(framework.id, roles);
+  cancelWaitingFilters(state, framework, roles.length > 0 ? roles : [...framework.roles]);
+
   if (framework.suppressedRoles.size === 0) return;
   const revived = new Set(roles);
   const left = [...framework.suppressedRoles].filter((role) => roles.length > 0 && !revived.has(role));

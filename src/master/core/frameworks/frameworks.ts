@@ -32,6 +32,7 @@ import { keepRemoved } from './removed.js';
 import { noteFrameworkId } from '../id-numbers.js';
 import { openOffersOf } from '../offers/offer-table.js';
 import { newOfferState } from '../optimistic/records.js';
+import { cancelWaitingFilters } from '../optimistic/revived-accepts.js';
 
 /** Options of a subscription besides FrameworkInfo. */
 export interface FrameworkOptions {
@@ -149,7 +150,10 @@ export function updateFramework(
   framework.roles = roles;
   for (const role of framework.demandRoles) if (!roles.has(role)) framework.demandRoles.delete(role);
   framework.capabilities = new Set((frameworkInfo.capabilities ?? []).map((capability) => capability.type));
+  const wereSuppressed = [...framework.suppressedRoles];
   framework.suppressedRoles = new Set(options.suppressedRoles);
+  const revived = wereSuppressed.filter((role) => !framework.suppressedRoles.has(role));
+  cancelWaitingFilters(state, framework, revived);
   framework.offerConstraints = options.offerConstraints;
   updateRecipients(state, framework);
 }
@@ -190,6 +194,7 @@ export function deactivateFramework(
 ): void {
   framework.active = false;
   state.allocator.deactivateFramework(framework.id);
+  cancelWaitingFilters(state, framework, [...framework.roles]);
   withdrawOffers(state, framework, rescind, effects);
   stopWatchingSilence(framework, effects);
   updateRecipients(state, framework);

@@ -37,7 +37,8 @@ export interface OfferState<Offer> {
  * listed as open.
  */
 export interface WaitingAccept<Offer> {
-  readonly call: MessageOf<'ACCEPT'>;
+  /** Replaced if the framework's filters are removed meanwhile (revived-accepts.ts). */
+  call: MessageOf<'ACCEPT'>;
   /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
   readonly offer: Offer;
   readonly untilMs: number;
