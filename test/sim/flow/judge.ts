@@ -1,4 +1,5 @@
 /** Finds the breaches of the laws in a play, and shrinks a play that has one. */
+import type { Digest } from '../../../src/platform/runner/journal-digest.js';
 import { median } from './amount.js';
 import { STUCK_MS } from './bounds.js';
 import type { BreachName, Context, Exemption } from './check.js';
@@ -79,10 +80,10 @@ export function startChecks(ledger: Ledger) {
 }
 
 /** Performs a play until its work has started, or has waited beyond its bound. */
-export function judge(play: Play, flow?: Flow, log?: (atMs: number, line: string) => void): Verdict {
+export function judge(play: Play, flow?: Flow, log?: (atMs: number, line: string) => void, digest?: Digest): Verdict {
   const ledger = new Ledger(play, log);
   const { verdict, checks } = startChecks(ledger);
-  const runWhile = perform(ledger, flow);
+  const runWhile = perform(ledger, flow, digest);
   runWhile(() => isUnderWay(ledger) || checks.some((check) => check.isUndecided?.()));
 
   for (const check of checks) check.end?.();

@@ -4,8 +4,10 @@ import { watchAgents } from '../../../src/jobs/core/agent-watch.js';
 import { createController } from '../../../src/jobs/core/create.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
 import { createFindings } from '../../../src/jobs/core/restore/findings.js';
+import type { Digest } from '../../../src/platform/runner/journal-digest.js';
 import { createRunner } from '../../../src/platform/runner/runner.js';
 import { timeZones } from '../../../src/platform/runner/time-zones.js';
+import { encodeFrame } from '../../../src/protocol/codec/codec.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { createWorld } from '../../../src/sim/cluster/world.js';
@@ -120,9 +122,9 @@ function withOwnCapabilities({ members }: Play, message) {
 
 /**
  * Starts the ledger's play. The ledger gets each message that the master receives or sends. The returned function
- * continues the play while a condition holds.
+ * continues the play while a condition holds. `digest` gets each sent message with its time and receiver.
  */
-export function perform(ledger: Ledger, flow: Flow = {}): (goesOn: () => boolean) => void {
+export function perform(ledger: Ledger, flow: Flow = {}, digest?: Digest): (goesOn: () => boolean) => void {
   const { play } = ledger;
   const { seed, firstOffers, offerBudget, members } = play;
   const frameworks = members.filter(({ kind }) => kind !== 'jobs');
@@ -142,7 +144,10 @@ export function perform(ledger: Ledger, flow: Flow = {}): (goesOn: () => boolean
       if (event.type === 'MessageReceived') ledger.received(event.link, event.message);
       for (let i = from; i < effects.length; i++) {
         const effect = effects[i];
-        if (effect.type === 'Send') ledger.sent(effect.link, effect.message);
+        if (effect.type !== 'Send') continue;
+
+        ledger.sent(effect.link, effect.message);
+        digest?.add([event.at, effect.link, encodeFrame([effect.message])]);
       }
       ledger.endStep();
     },

@@ -2,8 +2,11 @@
  * `npm run test:flow -- FIRST-LAST` checks the plays with these seeds; `--family NAME` and `--max-agents N` leave
  * others out. With one seed, or the name of a known play, it prints the play. `--trace` adds its messages,
  * `--shrink CHECK` simplifies it first, and `--mesos` uses Mesos' flow.
+ *
+ * The last line is a digest of all messages that the masters have sent. A change that only saves time must keep it.
  */
 import { parseArgs } from 'node:util';
+import { createDigest } from '../../../src/platform/runner/journal-digest.js';
 import { BREACHES, type Exemption, EXEMPTIONS } from './check.js';
 import { judge, shrink } from './judge.js';
 import { KNOWN_PLAYS } from './known-plays.js';
@@ -24,6 +27,7 @@ const { values: flags, positionals } = parseArgs({
 });
 
 const flow = flags.mesos ? MESOS_FLOW : undefined;
+const digest = createDigest();
 
 function showOne(given: Play): boolean {
   const play = flags.shrink === undefined ? given : shrink(given, flags.shrink);
@@ -34,7 +38,7 @@ function showOne(given: Play): boolean {
   }
 
   const log = flags.trace ? (atMs, line) => console.log(`${atMs} ${line}`) : undefined;
-  const { breaches, exemptions } = judge(play, flow, log);
+  const { breaches, exemptions } = judge(play, flow, log, digest);
   for (const { reason, name } of exemptions) console.log(`exemption ${reason}: ${name}`);
   for (const { check, text } of breaches) console.log(`breach ${check}: ${text}`);
   return breaches.length === 0;
@@ -84,7 +88,7 @@ function checkAll(from: number, to: number): boolean {
   const counts = { plays: 0, passed: 0, working: 0, stuck: 0, holderTasks: 0, lost: 0 };
 
   function check(play: Play): void {
-    const verdict = judge(play, flow);
+    const verdict = judge(play, flow, undefined, digest);
     if (verdict.breaches.length === 0) counts.passed++;
     for (const { check: name, text } of verdict.breaches) breaches.add(name, play.seed, `${BREACHES[name]}\n  ${text}`);
     for (const { reason } of verdict.exemptions) exemptions.add(reason, play.seed, EXEMPTIONS[reason]);
@@ -132,4 +136,5 @@ function run(wanted: string): boolean {
 }
 
 const results = (positionals.length > 0 ? positionals : ['1-5000']).map(run);
+console.log(`digest of all messages: ${digest.end()}`);
 process.exitCode = results.includes(false) ? 1 : 0;
