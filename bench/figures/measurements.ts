@@ -15,9 +15,8 @@ const POOLS =
 const GATHERING =
   'bench offer-flow --quick --size agents=30 --size mix=gathering:3 --size percent=60 --size jobTasks=10 ' +
   '--contender mete-flow --contender mesos-flow';
-const HIGHEST =
-  "load mixed-tasks --task-length 2secs --rate 1000 --growth 1.12 --until 'taskLatencyMs.p99>=1000' " +
-  '--warm-up 10secs --duration 100secs --allow-overload';
+const DECLINES = 'load steady --size declines --rate 20 --warm-up 3secs --duration 10secs --allow-overload';
+const FULL = 'load mixed-tasks --size full --warm-up 7secs --duration 16secs --allow-overload';
 
 /** Flags that make a variant of a load test. */
 const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engine typescript' };
@@ -39,8 +38,10 @@ export const MEASUREMENTS = {
   'flow-pools': { command: POOLS, runs: 3 },
   'flow-pools-mesos': { command: `${POOLS} ${VARIANTS.mesos}`, runs: 3 },
   'flow-gathering': { command: GATHERING, runs: 1 },
-  highest: { command: HIGHEST, runs: 3 },
-  'highest-typescript': { command: `${HIGHEST} ${VARIANTS.typescript}`, runs: 3 },
+  'master-declines': { command: DECLINES, runs: 3 },
+  'master-declines-typescript': { command: `${DECLINES} ${VARIANTS.typescript}`, runs: 3 },
+  'master-full': { command: FULL, runs: 3 },
+  'master-full-typescript': { command: `${FULL} ${VARIANTS.typescript}`, runs: 3 },
   curves: { command: 'bench curves --peers', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
@@ -50,7 +51,7 @@ export const MEASUREMENTS = {
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
 /** The starts of the names of the measurements that the README shows. */
-export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'highest'];
+export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'master'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];

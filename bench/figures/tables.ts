@@ -1,11 +1,9 @@
 /** The tables of the manual, made from the stored results. */
 import { valueText } from '../../src/charts/units.js';
-import { firstFailure, heldRate } from '../../src/sim/load/ramp.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
-import { isLimited } from '../../src/sim/load/verdict.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
-import { type CurveRecord, isHindered } from '../curves/points.js';
+import type { CurveRecord } from '../curves/points.js';
 import { IN_USE_METRICS } from '../harness/in-use.js';
 import { markdownTable } from '../harness/markdown.js';
 import { mesosFigure } from '../harness/mesos.js';
@@ -67,14 +65,17 @@ function engineCells(runs: Runs, step: string): string[] {
 
 function machine(): string {
   const { version, node, machine: used } = resultsOf<BenchRecord>('engines')[0]!;
-  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).filter(isMeasured).flatMap((name) => {
+  const others = new Map<string, string[]>();
+  for (const name of (Object.keys(MEASUREMENTS) as MeasurementName[]).filter(isMeasured)) {
     const result = resultsOf<BenchRecord | LoadResult>(name)[0]!;
-    const own = 'program' in result ? result.program : result.version;
-    return own === version ? [] : `\`${name}\` (${own})`;
-  });
+    const [own, cpu] =
+      'program' in result ? [result.program, result.machine.model] : [result.version, result.machine.cpu];
+    const origin = cpu === used.cpu ? `With mete ${own}` : `With mete ${own} on an ${cpu}`;
+    if (own !== version || cpu !== used.cpu) others.set(origin, [...(others.get(origin) ?? []), `\`${name}\``]);
+  }
 
   const line = `Measured with mete ${version} and Node ${node}, on ${used.cpus} cores of an ${used.cpu}.`;
-  return others.length === 0 ? line : `${line}\nResults of other versions: ${others.join(', ')}.`;
+  return [line, ...[...others].map(([origin, names]) => `${origin}: ${names.join(', ')}.`)].join('\n');
 }
 
 function engines(): string {
@@ -150,34 +151,48 @@ function flows(): string {
   return markdownTable(['', ...LOAD_COLUMNS], [...rows, ...gathering]);
 }
 
-/** A run that has held no rate counts as 0. */
-function highestRate(name: MeasurementName): Estimate {
-  return estimate([resultsOf<LoadResult>(name).map((result) => heldRate(result) ?? 0)]);
+/** The cases in which the engines are compared in a master, and the figure that is the cost of equal work in each. */
+const MASTER_CASES = {
+  'master-declines': { title: 'an offer that is declined', cost: 'masterOfferMs' },
+  'master-full': { title: 'a task on a full cluster', cost: 'masterTaskMs' },
+} as const;
+
+type MasterCase = keyof typeof MASTER_CASES;
+
+/** A saturated master makes fewer offers for a task. Beyond this ratio of their numbers, tasks are not equal work. */
+const MAX_OFFERS_RATIO = 1.15;
+
+function isEqualWork(name: MasterCase): boolean {
+  if (MASTER_CASES[name].cost === 'masterOfferMs') return true;
+
+  const ratio = steadyFigure(name, 'offersPerTask').median / steadyFigure(`${name}-typescript`, 'offersPerTask').median;
+  return Math.max(ratio, 1 / ratio) <= MAX_OFFERS_RATIO;
 }
 
-/** Whether in most runs no rate failed, or the load generator or the machine made it fail. */
-function isLowerBound(name: MeasurementName): boolean {
-  const verdicts = resultsOf<LoadResult>(name).map((result) => firstFailure(result)?.verdict);
-  const bounds = verdicts.filter(
-    (verdict) => verdict === undefined || isHindered({ verdict }) || (!isLimited(verdict) && verdict.distortion),
-  );
-  return 2 * bounds.length > verdicts.length;
+/** How much of a master's CPU time C++ saves, as `15 % less`, or why there is no such claim. */
+export function masterSavingText(name: MasterCase): string {
+  if (!isEqualWork(name)) return 'unknown: unequal work';
+
+  const { cost } = MASTER_CASES[name];
+  const gain = gainOf(steadyFigure(name, cost), steadyFigure(`${name}-typescript`, cost));
+  const percent = Math.round(100 * Math.abs(1 - 1 / gain.ratio));
+  const text = `${percent} % ${gain.ratio >= 1 ? 'less' : 'more'}`;
+  return gain.kind === 'less' || gain.kind === 'more' ? text : `${text}, ${gainText(gain)}`;
 }
 
-/** The steady figures of a growing rate are those of the last step that was held. */
-function highestRates(): string {
-  const cases = [
-    ['C++', 'highest'],
-    ['TypeScript', 'highest-typescript'],
-  ] as const;
+function masterEngines(): string {
+  const rows = (Object.keys(MASTER_CASES) as MasterCase[]).flatMap((name) => {
+    const { title, cost } = MASTER_CASES[name];
+    const both = (key: string): Estimate[] => [steadyFigure(name, key), steadyFigure(`${name}-typescript`, key)];
+    const counts = (key: string): string[] => both(key).map((one) => `${valueText(one.median, '')} ${spreadText(one)}`);
 
-  const rows = cases.map(([title, name]) => {
-    const rate = highestRate(name);
-    const rounded = valueText(Number(rate.median.toPrecision(2)), '');
-    const times = ['taskLatencyMs.p50', 'taskLatencyMs.p99', 'masterTaskMs'].map((key) => steadyFigure(name, key));
-    return [title, `${isLowerBound(name) ? '≥ ' : ''}${rounded}/s ${spreadText(rate)}`, ...times.map(timeText)];
+    return [
+      [title, ...both(cost).map(timeText), masterSavingText(name)],
+      ['… offers a second', ...counts('offersPerSecond'), ''],
+      ...(cost === 'masterTaskMs' ? [['… offers for a task', ...counts('offersPerTask'), '']] : []),
+    ];
   });
-  return markdownTable(['engine', 'highest rate', 'latency p50', 'p99', "master's CPU time for a task"], rows);
+  return markdownTable(["a master's CPU time for", 'C++', 'TypeScript', 'C++ needs'], rows);
 }
 
 function bursts(): string {
@@ -226,7 +241,7 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   growth,
   capacity,
   flows,
-  highestRates,
+  masterEngines,
   bursts,
   memory,
   workers,

@@ -33,6 +33,15 @@ for (const api of ['native', 'json', 'protobuf']) {
   });
 }
 
+test('the variant declines counts the offers of a master that offers every agent again and again', async () => {
+  const flags = ['--size', 'declines', '--agents', '20', '--mix', 'eager:2', '--warm-up', '0', '--duration', '3secs'];
+  const { counts, steady, problems } = await resultOf(ground, 'declines', [...flags, '--allow-overload']);
+
+  assert.deepEqual(problems, []);
+  assert.ok(counts.offers > 10 * counts.launched, `${counts.offers} offers, ${counts.launched} tasks`);
+  for (const name of ['offersPerSecond', 'offersPerTask', 'masterOfferMs']) assert.ok(steady[name]! > 0, name);
+});
+
 test('frameworks that await each response lose no task', async () => {
   const { counts, awaitsResponses } = await resultOf(ground, 'awaiting', [
     ...SMALL,

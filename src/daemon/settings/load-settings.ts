@@ -57,10 +57,7 @@ export const TRAIT_SETTINGS = {
 
 /** Agents, frameworks and their tasks; default: that of the scenario (`mete load --list`). */
 const WORK_SETTINGS = {
-  size: optional(
-    TEXT,
-    'variant of the scenario; kueue has small, large and topology, mixed-tasks has ports, sizes and equal',
-  ),
+  size: optional(TEXT, 'variant of the scenario steady, mixed-tasks or kueue; mete load --list describes them'),
   agents: optional(AGENTS, "number of simulated agents, or groups as '20*cpus:16;mem:65536'; repeatable"),
   agentResources: optional(TEXT, 'resources of agents without a group, as cpus:64;mem:256000 (MB)'),
   racks: optional(AGENT_COUNT, 'number of racks that the agents are spread over; default: 10'),

@@ -188,6 +188,7 @@ function driveFramework(
     received(events) {
       const atMs = nowMs();
       for (const event of events) {
+        if (event.type === 'OFFERS') measures.counts.offers += event.offers.length;
         frameworkReceives(framework, event, atMs, outlet);
         if (event.type === 'ERROR') context.onFault(new Error(`framework ${plan.name} failed: ${event.message}`));
       }

@@ -65,6 +65,14 @@ function masterCpu(now: Moment, before: Moment): { readonly cpuMs: number; reado
   return ms > 0 ? { cpuMs: increaseOf(MASTER_CPU_SECS) * 1000, ms } : null;
 }
 
+function masterCpuPer(name: Counter): Figure['of'] {
+  return (now, before) => {
+    const cpu = masterCpu(now, before);
+    const count = increase(now, before, name);
+    return cpu === null || count === 0 ? undefined : cpu.cpuMs / count;
+  };
+}
+
 /** A busy master may miss a request for its metrics, but not all for this time. */
 export const SILENT_MS = 3000;
 
@@ -97,6 +105,19 @@ export const FIGURES = {
   submittedPerSecond: perSecond('tasks submitted', 'tasks/s', 'submitted'),
   launchesPerSecond: { ...perSecond('tasks launched', 'tasks/s', 'launched'), better: 'more' },
   endsPerSecond: { ...perSecond('tasks ended, as seen by their frameworks', 'tasks/s', 'ended'), better: 'more' },
+  offersPerSecond: {
+    about: 'offers that the simulated frameworks received',
+    unit: 'offers/s',
+    of: (now, before) => (now.counts.offers === 0 ? undefined : rate(increase(now, before, 'offers'), now, before)),
+  },
+  offersPerTask: {
+    about: 'offers received per task launched',
+    unit: '',
+    of(now, before) {
+      const launched = increase(now, before, 'launched');
+      return now.counts.offers === 0 || launched === 0 ? undefined : increase(now, before, 'offers') / launched;
+    },
+  },
   waitingTasks: current('tasks waiting for an offer', '', 'waiting', { over: 'mean' }),
   liveTasks: current('tasks launched and not yet ended', '', 'live', { over: 'mean' }),
   jobsPerSecond: {
@@ -137,15 +158,16 @@ export const FIGURES = {
     better: 'less',
     of: (now, before) => perTask(masterCpu(now, before)?.cpuMs, now, before),
   },
+  masterOfferMs: {
+    about: 'CPU time of the master, including that for tasks, divided by the offers',
+    unit: 'ms',
+    of: masterCpuPer('offers'),
+  },
   masterJobMs: {
     about: 'CPU time of the master per accepted job',
     unit: 'ms',
     better: 'less',
-    of(now, before) {
-      const cpu = masterCpu(now, before);
-      const jobs = increase(now, before, 'jobsAccepted');
-      return cpu === null || jobs === 0 ? undefined : cpu.cpuMs / jobs;
-    },
+    of: masterCpuPer('jobsAccepted'),
   },
   masterRssBytes: ofMaster('resident memory of the master', 'bytes', 'process/rss_bytes', 'most'),
   masterQueue: ofMaster('events queued in the master', '', 'runner/waiting', 'mean'),

@@ -148,6 +148,9 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     facts.push(['probe latency p50, p99', latency('probeLatencyMs')]);
   }
   if (steady['submitLatencyMs.p50'] !== undefined) facts.push(['submit latency p50, p99', latency('submitLatencyMs')]);
+  if (steady['offersPerSecond'] !== undefined) {
+    facts.push(['offers', figure('offersPerSecond')], ['offers per task', figure('offersPerTask')]);
+  }
   facts.push(...unfinishedFacts(result), ...failoverFacts(result));
   return [...facts, ...turnoverFacts(result), ...preemptionFacts(result)];
 }

@@ -6,6 +6,7 @@ import { LatencyRecorder, type PeriodLatencies, type Periods } from './latency-r
 export const COUNTERS = {
   submitted: 'tasks submitted to frameworks',
   withdrawn: 'submitted tasks withdrawn at the end of the test, before their launch',
+  offers: 'offers that frameworks received',
   launched: 'task launches, including relaunches of lost tasks',
   running: 'tasks that reached TASK_RUNNING',
   ended: 'tasks whose framework received a terminal update',

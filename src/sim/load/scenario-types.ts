@@ -63,10 +63,12 @@ export interface Scenario {
   /** The named workload that is played; absent: tasks are generated from the parameters. */
   readonly preset?: keyof typeof PRESETS;
   readonly parameters: ScenarioParameters;
-  /** Variants that `--size` selects: their named workloads, and the parameters that differ. The first is the default. */
-  readonly sizes?: Readonly<Record<string, { readonly preset?: string } & Partial<ScenarioParameters>>>;
+  /** Variants that `--size` selects, with what differs in each. The first is the default. */
+  readonly sizes?: Readonly<Record<string, Pick<Scenario, 'preset' | 'masterSettings'> & Partial<ScenarioParameters>>>;
   /** The scenario submits jobs; absent: it has frameworks. */
   readonly jobs?: JobCase;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
+  /** Further settings of a master that is started for the test, written as in `masterFlag`, which overrides them. */
+  readonly masterSettings?: readonly string[];
 }

@@ -1,4 +1,5 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
+import { defined } from '../../base/defined.js';
 import { invalid } from '../../base/errors.js';
 import { ownValue } from '../../base/fields.js';
 import { parseResources } from '../../resources/parse-text.js';
@@ -81,11 +82,35 @@ const LARGE: ScenarioParameters = {
   durationMs: 600_000,
 };
 
+/** What the variants that measure the cost of offers have in common: small agents, which tasks soon fill. */
+const MANY_OFFERS = { agentResources: 'cpus:8;mem:32000;ports:[31000-32000]', warmUpMs: 12_000, durationMs: 30_000 };
+
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  steady: { about: 'short tasks at a steady rate', parameters: STEADY },
+  steady: {
+    about: 'short tasks at a steady rate; --size declines: 200 frameworks decline 3,000 agents again and again',
+    sizes: {
+      batch: {},
+      declines: {
+        ...MANY_OFFERS,
+        agents: 3000,
+        mix: 'eager:200',
+        rate: 10,
+        jobTasks: 1,
+        masterSettings: ['offer-flow=mesos', 'allocation-interval=10ms'],
+      },
+    },
+    parameters: STEADY,
+  },
   'mixed-tasks': {
-    about: 'tasks of many sizes take ports on 5,000 agents; --size sizes: without ports; equal: of one size',
-    sizes: { ports: {}, sizes: { mix: 'sizes:20' }, equal: { mix: 'equal:20' } },
+    about:
+      'tasks of many sizes take ports on 5,000 agents; --size sizes: without ports; equal: of one size; ' +
+      'full: 200 frameworks fill 90 % of 750 small agents',
+    sizes: {
+      ports: {},
+      sizes: { mix: 'sizes:20' },
+      equal: { mix: 'equal:20' },
+      full: { ...MANY_OFFERS, agents: 750, mix: 'ports:200', rate: 0, fill: 0.9, taskLengthMs: 4000 },
+    },
     parameters: {
       ...STEADY,
       agents: 5000,
@@ -244,6 +269,11 @@ export function jobCaseOf({ scenario, trace }: Setup): JobCase | null {
   return trace === undefined ? (findScenario(scenario).jobs ?? null) : null;
 }
 
+/** The settings that the scenario gives a master which is started for the test. */
+export function masterSettingsOf({ scenario, trace, parameters }: Setup): readonly string[] {
+  return trace === undefined ? (findScenario(scenario, parameters.size).masterSettings ?? []) : [];
+}
+
 export function loadKindOf(setup: Setup): LoadKind {
   const { rate, fill } = setup.parameters;
   return jobCaseOf(setup)?.kind ?? (rate === 0 && fill > 1 ? 'backlog' : 'rate');
@@ -308,11 +338,13 @@ function sized(name: string, scenario: Scenario, size: string): Scenario {
   const names = Object.keys(sizes);
   if (!names.includes(size)) {
     const hint =
-      names.length === 0 ? 'remove it, or use the scenario kueue or mixed-tasks' : `use one of ${names.join(', ')}`;
+      names.length === 0
+        ? 'remove it, or use the scenario steady, mixed-tasks or kueue'
+        : `use one of ${names.join(', ')}`;
     throw invalid('--size', size, `${name} has no such size`, hint);
   }
-  const { preset, ...own } = sizes[size]!;
-  return { ...scenario, ...(preset === undefined ? {} : { preset }), parameters: { ...parameters, ...own } };
+  const { preset, masterSettings, ...own } = sizes[size]!;
+  return { ...scenario, ...defined({ preset, masterSettings }), parameters: { ...parameters, ...own } };
 }
 
 /** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */

@@ -67,6 +67,23 @@ test('figures are differences over the time between two moments', () => {
   assert.equal(row['offerLatencyMs.p99'], undefined);
 });
 
+test('offers are counted per second and per launch, and not at all in a test without offers', () => {
+  const moment = (atMs: number, offers: number, launched: number): Moment => ({
+    atMs,
+    counts: { ...noCounts(), offers, launched },
+    master: { [MASTER_CPU_SECS]: atMs / 2000, [MASTER_CPU_READ_MS]: atMs },
+    processors: IDLE,
+  });
+  const figuresOf = (offers: number, launched: number): unknown[] => {
+    const row = rowOf(moment(2000, offers, launched), moment(0, 0, 0), createLatencySet());
+    return [row['offersPerSecond'], row['offersPerTask'], row['masterOfferMs']];
+  };
+
+  assert.deepEqual(figuresOf(500, 20), [250, 25, 2]);
+  assert.deepEqual(figuresOf(500, 0), [250, undefined, 2]);
+  assert.deepEqual(figuresOf(0, 20), [undefined, undefined, undefined]);
+});
+
 test('metrics missing from a response are unknown, and do not affect aggregates', () => {
   const counts = noCounts();
   const cpu = { [MASTER_CPU_SECS]: 2, [MASTER_CPU_READ_MS]: 1000 };

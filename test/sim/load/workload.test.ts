@@ -70,7 +70,7 @@ test("Kueue's large test and its topology test have the published work", () => {
     [30, 15_000, 45_000, 39_600, 61_440, 'cpus:120'],
   ]);
   assert.throws(() => setupOf('kueue', { size: 'huge', seed: 1 }), /--size "?huge"?: kueue has no such size/);
-  assert.throws(() => setupOf('steady', { size: 'large', seed: 1 }), /steady has no such size/);
+  assert.throws(() => setupOf('churn', { size: 'large', seed: 1 }), /churn has no such size/);
 });
 
 test('tasks arrive at the given rate, which may grow, up to the given number', () => {

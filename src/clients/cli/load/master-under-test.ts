@@ -11,7 +11,7 @@ import { LOAD_SETTINGS, type TestConfiguration } from '../../../daemon/settings/
 import { openElection } from '../../../platform/ha/open-election.js';
 import { removePath } from '../../../platform/ha/remove-path.js';
 import type { Failover } from '../../../sim/load/restart.js';
-import { findScenario, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
+import { findScenario, jobCaseOf, masterSettingsOf, type Setup } from '../../../sim/load/scenarios.js';
 import { masterHostPort } from '../../../protocol/stored/master-znode.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { clientAt, type MasterClient } from '../master-client.js';
@@ -78,7 +78,8 @@ export async function openMaster(
 }
 
 /** One warning for each flag that has no effect. They are no errors, since scripts for earlier versions may have them. */
-export function ignoredFlags({ parameters, scenario, trace }: Setup, config: TestConfiguration): string[] {
+export function ignoredFlags(setup: Setup, config: TestConfiguration): string[] {
+  const { parameters, scenario, trace } = setup;
   const changed = (flags: Readonly<Partial<Record<keyof TestConfiguration, string>>>): string[] =>
     Object.entries(flags)
       .filter(
@@ -95,6 +96,7 @@ export function ignoredFlags({ parameters, scenario, trace }: Setup, config: Tes
   if (trace === undefined && findScenario(scenario).offerTimeoutMs !== undefined) {
     unset.push(`the offer timeout of ${scenario}`);
   }
+  unset.push(...masterSettingsOf(setup).map((setting) => `the scenario's setting ${setting}`));
   return unset.map((flag) => `${flag} applies only to masters that the test starts; yours keeps its own settings`);
 }
 
@@ -104,17 +106,14 @@ function notForOthers(field: string, value: string): MeteError {
 }
 
 /** Flags of the master. Those of the user come last and take precedence. */
-function flagsOf(
-  { scenario, parameters, trace }: Setup,
-  { engine, transport }: TestConfiguration,
-  tls: TlsFiles | null,
-): string[] {
+function flagsOf(setup: Setup, { engine, transport }: TestConfiguration, tls: TlsFiles | null): string[] {
+  const { scenario, parameters, trace } = setup;
   const common = ['--ip', '127.0.0.1', '--engine', engine, '--transport', transport, '--log-level', 'warn'];
   const offerTimeoutMs = trace === undefined ? findScenario(scenario).offerTimeoutMs : undefined;
   const offerTimeout = offerTimeoutMs === undefined ? [] : ['--offer-timeout', `${offerTimeoutMs}ms`];
   const certificates = tls === null ? [] : [`--tls-cert=${tls.cert}`, `--tls-key=${tls.key}`, `--tls-ca=${tls.ca}`];
   const curves = tls?.curves === undefined ? [] : [`--tls-curves=${tls.curves}`];
-  const own = (parameters.masterFlag ?? []).map((flag) => `--${flag}`);
+  const own = [...masterSettingsOf(setup), ...(parameters.masterFlag ?? [])].map((flag) => `--${flag}`);
   const preemption = parameters.preemption === true ? ['--preemption'] : [];
   return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...preemption, ...own];
 }

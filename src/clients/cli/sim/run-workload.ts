@@ -7,7 +7,7 @@ import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
 import { flowOptions } from '../../../daemon/settings/offer-flow.js';
 import { ENGINE_NOTE } from '../../../daemon/settings/sorters.js';
 import type { Turnover } from '../../../sim/load/scenario-types.js';
-import { findScenario, workloadOf } from '../../../sim/load/scenarios.js';
+import { findScenario, masterSettingsOf, workloadOf } from '../../../sim/load/scenarios.js';
 import { reportPage } from '../../../sim/report/page.js';
 import { valueText } from '../../../charts/units.js';
 import {
@@ -131,6 +131,13 @@ function notesOnTurnover(turnover: Turnover): string[] {
   return left.length === 0 ? [] : [`Not simulated, unlike in mete load (per second): ${left.join(', ')}`];
 }
 
+function notesOnSettings(settings: readonly string[]): string[] {
+  const flags = settings.map((setting) => `--${setting}`).join(' ');
+  return flags === ''
+    ? []
+    : [`mete load gives the master of this scenario ${flags}; a simulation uses only your flags`];
+}
+
 /** Runs a scenario of `mete load` in virtual time, without failover and turnover. Throws MeteError. */
 export function simulateLoadScenario(
   scenario: string,
@@ -155,7 +162,7 @@ export function simulateLoadScenario(
     seed,
     latencyMs,
     warmUpMs,
-    notes,
+    notes: [...notes, ...notesOnSettings(masterSettingsOf(setup))],
     ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
     ...flowOptions(config),
   });
