@@ -1,4 +1,4 @@
-/** On a busy cluster, jobs go to the family of agents that suits them, unless another rule comes first. */
+/** While cpus and memory are scarce, jobs go to the family of agents that suits them, unless another rule is first. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
@@ -42,9 +42,13 @@ class Jobs {
     return this;
   }
 
-  /** Makes the cluster busy with waiting work that no agent accepts. */
-  makeBusy() {
-    return this.submit('pinned', { cpus: 1 }, 1000, { agentId: 'absent' });
+  /** Makes cpus and memory scarce, with a huge agent that is all in use. It has the ratio of the first agent. */
+  makeScarce() {
+    const { total } = this.allocator.agent(this.allocator.list().agents[0]);
+    const resources = res(`cpus:${1000 * total.amount('cpus')};mem:${1000 * total.amount('mem')};gpus:1`);
+    this.allocator.addFramework({ id: 'other', roles: ['b'], demand: { b: [] } });
+    this.allocator.addAgent({ id: 'full', total: resources, used: [{ frameworkId: 'other', role: 'b', resources }] });
+    return this;
   }
 
   /** Runs a pass. Returns the cpus that each job has got, by agent. */
@@ -69,6 +73,7 @@ test('all tasks start that fit if each goes to its family, also if agents differ
     ...agentsOf('m', 10, (at) => `cpus:4;mem:${64_000 + at};disk:${1000 * (at + 1)}`),
   };
   const started = new Jobs(t, agents)
+    .makeScarce()
     .submit('cpus', CPU_HEAVY, 40)
     .submit('memory', MEMORY_HEAVY, 40, {}, { user: 'bob' })
     .pass();
@@ -77,38 +82,53 @@ test('all tasks start that fit if each goes to its family, also if agents differ
 });
 
 test('in one family, a job takes the least scarce agent, even if another has a slightly nearer ratio', (t) => {
-  const jobs = new Jobs(t, { a: 'cpus:16;mem:64007', b: 'cpus:16;mem:64000', c: 'cpus:16;mem:63990' }).makeBusy();
+  const jobs = new Jobs(t, { a: 'cpus:16;mem:64007', b: 'cpus:16;mem:64000', c: 'cpus:16;mem:63990' }).makeScarce();
 
   assert.deepEqual(jobs.submit('job', MEMORY_HEAVY, 5).pass(), { job: { c: 3, b: 2 } });
 });
 
-test('families count from the moment at which running and waiting work needs half of the cpus', (t) => {
-  const jobs = new Jobs(t, TWO_FAMILIES).submit('running', { cpus: 8 }, 1, { agentId: 'm2' });
-  const small = { cpus: 1, mem: 8000 };
-  jobs.pass();
+/** Whether a task that suits `m1` goes there, rather than to a less scarce agent. It ends at once. */
+function countsFamilies(jobs) {
+  const id = `probe ${jobs.nowMs}`;
+  const [agentId] = Object.keys(jobs.submit(id, { cpus: 1, mem: 8000 }).pass()[id]);
+  jobs.allocator.recoverResources('jobs', agentId, 'a', res('cpus:1;mem:8000'));
+  return agentId === 'm1';
+}
 
-  assert.deepEqual(jobs.submit('waiting', { cpus: 1 }, 6, { agentId: 'm2' }).submit('calm', small).pass(), {
-    calm: { c1: 1 },
-  });
-  assert.deepEqual(jobs.submit('busy', small).pass(), { busy: { m1: 1 } });
-  assert.deepEqual(jobs.submit('waiting', { cpus: 1 }, 0).submit('after', small).pass(), { after: { c1: 1 } });
+test('families count while half of the cpus and half of the memory are allocated, reserved or not', (t) => {
+  for (const m2 of ['cpus:8;mem:128000', 'cpus(a):8;mem(a):128000']) {
+    const jobs = new Jobs(t, { ...TWO_FAMILIES, m2 });
+    jobs.submit('on m2', { cpus: 8, mem: 128_000 }, 1, { agentId: 'm2' }).pass();
+    jobs.submit('on c2', { cpus: 7, mem: 15_000 }, 1, { agentId: 'c2' }).pass();
+    assert.equal(countsFamilies(jobs), false);
+
+    jobs.submit('rest of c2', { cpus: 1, mem: 1000 }, 1, { agentId: 'c2' }).pass();
+    assert.equal(countsFamilies(jobs), true);
+
+    jobs.allocator.recoverResources('jobs', 'c2', 'a', res('mem:1'));
+    assert.equal(countsFamilies(jobs), false, 'only cpus are scarce');
+  }
 });
 
-test('half of the memory makes a cluster busy too, reserved or not', (t) => {
-  const agents = { ...TWO_FAMILIES, m2: 'cpus:8;mem(a):128000', m3: 'cpus:8;mem(a):128000' };
-  const jobs = new Jobs(t, agents).submit('running', { cpus: 1, mem: 128_000 }, 1, { agentId: 'm2' });
-  const small = { cpus: 1, mem: 8000 };
-  const notReserved = { excluded: ['m2', 'm3'] };
+test('families do not count if only memory is scarce, or if work merely waits', (t) => {
+  const jobs = new Jobs(t, TWO_FAMILIES).submit('waiting', CPU_HEAVY, 1000, { agentId: 'absent' });
+  assert.equal(countsFamilies(jobs), false);
 
-  assert.deepEqual(jobs.submit('calm', small, 1, {}, notReserved).pass().calm, { c1: 1 });
-  jobs.submit('more', { cpus: 1, mem: 128_000 }, 1, { agentId: 'm3' }).pass();
-  assert.deepEqual(jobs.submit('busy', small, 1, {}, notReserved).pass(), { busy: { m1: 1 } });
+  jobs.submit('on m2', { cpus: 1, mem: 128_000 }, 1, { agentId: 'm2' }).pass();
+  jobs.submit('on c2', { cpus: 1, mem: 16_000 }, 1, { agentId: 'c2' }).pass();
+  assert.equal(countsFamilies(jobs), false);
 });
 
-test('a job that is too large for every agent does not make a cluster busy', (t) => {
-  const jobs = new Jobs(t, TWO_FAMILIES).submit('large', { cpus: 100 }).submit('gpu', { cpus: 1, gpus: 1 }, 100);
+test('small jobs leave the large agents free for a large one, although their ratio is nearer', (t) => {
+  const agents = {
+    ...agentsOf('large', 2, () => 'cpus:8;mem:16384'),
+    ...agentsOf('small', 2, () => 'cpus:4;mem:16384'),
+  };
+  const jobs = new Jobs(t, agents);
+  const plain = { cpus: 1, mem: 128 };
 
-  assert.deepEqual(jobs.submit('job', MEMORY_HEAVY).pass(), { job: { c1: 1 } });
+  assert.deepEqual(jobs.submit('array', plain, 12).pass(), { array: { small1: 4, small2: 4, large1: 4 } });
+  assert.deepEqual(jobs.submit('build', { cpus: 6, mem: 128 }).pass(), { build: { large2: 6 } });
 });
 
 test('a task takes the next family at once if its own is full, and rare large agents and GPUs last', (t) => {
@@ -119,7 +139,7 @@ test('a task takes the next family at once if its own is full, and rare large ag
     large: 'cpus:16;mem:256000',
     gpu: 'cpus:1;mem:16000;gpus:1',
   };
-  const jobs = new Jobs(t, agents).makeBusy();
+  const jobs = new Jobs(t, agents).makeScarce();
   const order = Array.from({ length: 32 }, (_, at) =>
     Object.keys(jobs.submit(`j${at}`, MEMORY_HEAVY).pass()[`j${at}`] ?? {}),
   );
@@ -129,7 +149,7 @@ test('a task takes the next family at once if its own is full, and rare large ag
 });
 
 test('constraints and reservations come before families', (t) => {
-  const jobs = new Jobs(t, TWO_FAMILIES).makeBusy();
+  const jobs = new Jobs(t, TWO_FAMILIES).makeScarce();
   assert.deepEqual(jobs.submit('pinned here', MEMORY_HEAVY, 1, { agentId: 'c2' }).pass(), { 'pinned here': { c2: 1 } });
 
   jobs.add('c3', 'cpus(a):8;mem(a):16000');
@@ -138,7 +158,7 @@ test('constraints and reservations come before families', (t) => {
 
 test('a service spreads over all families, and begins with the nearest', (t) => {
   const startedOf = (count) =>
-    new Jobs(t, TWO_FAMILIES).makeBusy().submit('web', MEMORY_HEAVY, count, {}, { isService: true }).pass().web;
+    new Jobs(t, TWO_FAMILIES).makeScarce().submit('web', MEMORY_HEAVY, count, {}, { isService: true }).pass().web;
 
   assert.deepEqual(startedOf(2), { m1: 1, m2: 1 });
   assert.deepEqual(startedOf(4), { m1: 1, m2: 1, c1: 1, c2: 1 });
@@ -146,7 +166,7 @@ test('a service spreads over all families, and begins with the nearest', (t) => 
 
 test('a gang prefers the nearest family, but starts whole and within its rack', (t) => {
   const startedOf = (need, count, near) =>
-    new Jobs(t, TWO_FAMILIES).makeBusy().submit('gang', need, count, { gang: true, near }).pass().gang;
+    new Jobs(t, TWO_FAMILIES).makeScarce().submit('gang', need, count, { gang: true, near }).pass().gang;
 
   assert.deepEqual(startedOf(MEMORY_HEAVY, 10), { m1: 8, m2: 2 });
   assert.deepEqual(startedOf(MEMORY_HEAVY, 17), { m1: 8, m2: 8, c1: 1 });
@@ -155,7 +175,7 @@ test('a gang prefers the nearest family, but starts whole and within its rack', 
 
 test('a minimum for each agent counts for the ratio, and a job that takes a whole agent takes the least scarce', (t) => {
   const startedOf = (layout) =>
-    new Jobs(t, TWO_FAMILIES).makeBusy().submit('job', { cpus: 1 }, 2, { gang: true }, { layout }).pass().job;
+    new Jobs(t, TWO_FAMILIES).makeScarce().submit('job', { cpus: 1 }, 2, { gang: true }, { layout }).pass().job;
 
   assert.deepEqual(startedOf({ perAgent: { mem: 16_000 }, minAgents: 2, maxAgents: 2 }), { m1: 1, m2: 1 });
   assert.deepEqual(startedOf({ perAgent: { mem: 8000 }, minAgents: 1, maxAgents: 1 }), { c1: 2 });
@@ -163,7 +183,7 @@ test('a minimum for each agent counts for the ratio, and a job that takes a whol
 });
 
 test('a promised start keeps its agent from tasks that this agent suits best', (t) => {
-  const jobs = new Jobs(t, TWO_FAMILIES).makeBusy();
+  const jobs = new Jobs(t, TWO_FAMILIES).makeScarce();
   jobs
     .submit('running', { cpus: 1, mem: 120_000 }, 1, { durationMs: HOUR_MS })
     .submit('endless', { cpus: 8, mem: 128_000 }, 1, { agentId: 'm2' });
@@ -180,7 +200,7 @@ test('a promised start keeps its agent from tasks that this agent suits best', (
 });
 
 test('promises and estimates name the family in which the jobs then start', (t) => {
-  const jobs = new Jobs(t, TWO_FAMILIES);
+  const jobs = new Jobs(t, TWO_FAMILIES).makeScarce();
   const { allocator } = jobs;
   const need = { cpus: 2, mem: 16_000 };
   jobs.submit('running', { cpus: 8 }, 4, { durationMs: HOUR_MS }).pass();
@@ -199,13 +219,13 @@ test('promises and estimates name the family in which the jobs then start', (t) 
 
   jobs.nowMs = HOUR_MS;
   for (const agentId of Object.keys(TWO_FAMILIES)) allocator.recoverResources('jobs', agentId, 'a', res('cpus:8'));
-  const { first, second } = jobs.makeBusy().pass();
+  const { first, second } = jobs.pass();
   assert.deepEqual(first, { m1: 2 });
   assert.match(Object.keys(second).join(), /^m\d$/);
 });
 
 test('families follow the agents that come and go, and a restored allocator places as the original', (t) => {
-  const jobs = new Jobs(t, { c1: TWO_FAMILIES.c1, c2: TWO_FAMILIES.c2 }).makeBusy();
+  const jobs = new Jobs(t, { c1: TWO_FAMILIES.c1, c2: TWO_FAMILIES.c2 }).makeScarce();
   const small = { cpus: 1, mem: 8000 };
   assert.deepEqual(jobs.submit('one family', small).pass(), { 'one family': { c1: 1 } });
 

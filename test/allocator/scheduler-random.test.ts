@@ -216,7 +216,7 @@ class Play {
     }
 
     this.seen.starts += started.length;
-    this.seen.calmStarts += reference.isBusy ? 0 : started.length;
+    this.seen.calmStarts += reference.usesFamilies ? 0 : started.length;
     this.seen.startsByFamily += started.filter(
       ({ job }) => reference.agentsFor(job)[0] !== reference.rankedAgents[0],
     ).length;

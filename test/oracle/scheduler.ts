@@ -6,7 +6,7 @@
  * quota limits, families of agents, and a framework in a role of its own (docs/internals/scheduler.md). Steps must be an
  * allocation interval apart, and no task may be late.
  */
-import { familiesOf, isBusy, isRareAndLarge, nearestFamilies } from './families.js';
+import { familiesOf, isRareAndLarge, nearestFamilies } from './families.js';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -36,7 +36,7 @@ export class ReferenceScheduler {
   /** The claims that have led to a start while the framework was behind. `endMs` is the time of that start. */
   overtakings = [];
   /** Whether running and waiting work needed half of the cluster when jobs last got their turn. */
-  isBusy = false;
+  usesFamilies = false;
   nowMs = 0;
 
   constructor(doublingMs) {
@@ -289,23 +289,16 @@ export class ReferenceScheduler {
     );
   }
 
-  /** Jobs that need more of a resource than any agent has do not count. */
+  /** Families count while half of the cpus and half of the memory are allocated. */
   measureLoad() {
-    const waiting = this.jobs.filter(({ need }) =>
-      KINDS.every((kind) => this.agents.some(({ total }) => total[kind] >= need[kind])),
-    );
-    const neededOf = (kind) =>
-      sum(this.tasks, ({ job, agent }) => needOn(job, agent, kind)) + sum(waiting, (job) => job.left * job.need[kind]);
+    const allocatedOf = (kind) => sum(this.tasks, ({ job, agent }) => needOn(job, agent, kind));
     const totalOf = (kind) => sum(this.agents, ({ total }) => total[kind]);
-    this.isBusy = isBusy(
-      { cpus: neededOf('cpus'), mem: neededOf('mem') },
-      { cpus: totalOf('cpus'), mem: totalOf('mem') },
-    );
+    this.usesFamilies = ['cpus', 'mem'].every((kind) => 2 * allocatedOf(kind) >= totalOf(kind));
   }
 
   /** The agents in the order in which a job tries them. */
   agentsFor(job) {
-    if (!this.isBusy || job.isWhole) return this.rankedAgents;
+    if (!this.usesFamilies || job.isWhole) return this.rankedAgents;
 
     const sizes = this.rankedAgents.map((agent) => ({ agent, ...agent.total, hasGpus: agent.total.gpus > 0 }));
     const families = familiesOf(sizes);

@@ -13,7 +13,10 @@ export interface AgentSize extends Size {
   readonly hasGpus: boolean;
 }
 
-/** Families are used once running and waiting work needs this fraction of the cluster's cpus, or of its memory. */
+/**
+ * The fraction of the cluster from which families count. For stated demand, running and waiting work must need this
+ * much of the cpus or of the memory. For jobs, this much of both must be allocated.
+ */
 export const BUSY_LOAD = 0.5;
 
 /**

@@ -56,9 +56,6 @@ function checkClasses({ queues, classes, claims, entries }: SchedulerCache): voi
       (entry) => entry.taskClass === taskClass && entry.left > 0 && entries.has(entry.serial),
     );
     check(isOwn, 'a task class has a request that does not wait there');
-
-    const left = taskClass.entries.reduce((sum, entry) => sum + entry.left, 0);
-    check(taskClass.left === left, 'a task class miscounts its waiting tasks');
   }
 
   for (const claim of claims) {

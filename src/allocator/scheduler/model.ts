@@ -161,8 +161,6 @@ export interface TaskClass extends Shape {
   readonly claimGroup: ClaimGroup;
   /** The requests in scheduling order. Never empty. */
   readonly entries: Entry[];
-  /** The number of tasks that have yet to start, summed over `entries`. */
-  left: number;
   /** The ids of the agents on which the tasks must not run. */
   excluded: ReadonlySet<string>;
   /** The ids of the agents that the tasks use only as a last resort. */
@@ -231,7 +229,7 @@ export interface Entry {
   shape: Shape;
   /** The framework's capabilities when the entry was last updated. */
   capabilities: ReadonlySet<string>;
-  /** The number of tasks that have yet to start. Change it with `setLeft` (requests/task-classes.ts). */
+  /** The number of tasks that have yet to start. */
   left: number;
   /** The task class in which this request waits; null if the request has no task left to start. */
   taskClass: TaskClass | null;
@@ -320,11 +318,9 @@ export interface SchedulerCache {
   /** The reserved resources of the whole cluster, by kind. */
   readonly reservedTotal: number[];
   readonly reservedFree: number[];
-  /** The most that one agent has, by kind. */
-  readonly largest: number[];
   /** The ratio of memory to cpus of each family of agents, ascending. */
   familyRatios: readonly number[];
-  /** Whether tasks prefer the nearest family: there are several, and the cluster is busy. */
+  /** Whether tasks prefer the nearest family: there are several, and both cpus and memory are scarce. */
   usesFamilies: boolean;
   /** The quotas by the name of their top-level role. */
   readonly quotas: Map<string, QuotaUse>;

@@ -108,7 +108,6 @@ function newCache(state: AllocatorState): SchedulerCache {
     free: names.map(() => 0),
     reservedTotal: names.map(() => 0),
     reservedFree: names.map(() => 0),
-    largest: names.map(() => 0),
     familyRatios: [],
     usesFamilies: false,
     quotas: new Map(),

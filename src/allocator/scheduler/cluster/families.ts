@@ -1,6 +1,6 @@
 /**
- * On a busy cluster, a task tries the families of agents (../../agents/families.ts) by their ratio of memory to cpus,
- * the nearest to its own first. Within a family, and on a cluster that is not busy, ranks.ts decides.
+ * While cpus and memory are both scarce, a task tries the families of agents (../../agents/families.ts) by their ratio
+ * of memory to cpus, the nearest to its own first. Within a family, and at other times, ranks.ts decides.
  */
 import type { Resources } from '../../../resources/resources.js';
 import { type AgentSize, BUSY_LOAD, Families, nearestFirst, ratioOf, type Size } from '../../agents/families.js';
@@ -38,40 +38,30 @@ export function assignFamilies(cache: SchedulerCache): void {
   const groups = [...equalHosts.values()].map((hosts) => ({ hosts, size: sizeOfAgent(cache, hosts[0]!) }));
   const families = new Families(new Map(groups.map(({ hosts, size }) => [size, hosts.length])));
   cache.familyRatios = families.ratios;
-  cache.largest.fill(0);
 
   for (const { hosts, size } of groups) {
     const family = size.hasGpus || families.isRareAndLarge(size) ? LAST_FAMILY : families.familyOf(size);
     for (const host of hosts) host.family = family;
-
-    cache.largest.forEach((most, kind, largest) => {
-      largest[kind] = Math.max(most, sumOfSections(hosts[0]!.total, kind, largest.length));
-    });
   }
 }
 
-/** A task that needs more of a resource than any agent has never runs, so it does not make the cluster busy. */
-function isTooLarge({ largest }: SchedulerCache, { kinds, least }: TaskClass): boolean {
-  return kinds === null || kinds.some((kind, at) => least[at]! > largest[kind]!);
-}
-
-/** Whether what is allocated, together with the scheduler's waiting tasks, reaches `BUSY_LOAD` of this resource. */
-function isBusyWith(cache: SchedulerCache, name: keyof Size): boolean {
+/** Whether at least `BUSY_LOAD` of this resource is allocated. */
+function isScarce(cache: SchedulerCache, name: keyof Size): boolean {
   const kind = cache.names.indexOf(name);
-  const total = kind < 0 ? 0 : cache.total[kind]! + cache.reservedTotal[kind]!;
-  if (total === 0) return false;
+  if (kind < 0) return false;
 
-  let needed = total - cache.free[kind]! - cache.reservedFree[kind]!;
-  for (const taskClass of cache.classes.values()) {
-    if (needed >= BUSY_LOAD * total) break;
-    if (!isTooLarge(cache, taskClass)) needed += taskClass.left * taskClass.size[name];
-  }
-  return needed >= BUSY_LOAD * total;
+  const total = cache.total[kind]! + cache.reservedTotal[kind]!;
+  const allocated = total - cache.free[kind]! - cache.reservedFree[kind]!;
+  return allocated >= BUSY_LOAD * total;
 }
 
-/** Decides whether families count in the next pass. */
+/**
+ * Decides whether families count in the next pass. They keep one resource from stranding the other, but may put small
+ * tasks on the only large agents. That pays only if both resources are scarce. Waiting work does not count, because a
+ * single array would then switch families on in an idle cluster.
+ */
 export function updateUsesFamilies(cache: SchedulerCache): void {
-  cache.usesFamilies = cache.familyRatios.length > 1 && (isBusyWith(cache, 'cpus') || isBusyWith(cache, 'mem'));
+  cache.usesFamilies = cache.familyRatios.length > 1 && isScarce(cache, 'cpus') && isScarce(cache, 'mem');
 }
 
 /**

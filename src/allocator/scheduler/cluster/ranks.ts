@@ -2,7 +2,7 @@
  * The order in which agents are tried. A job takes the first agent on which it fits, so large agents and agents with
  * GPUs come last, to stay free for the jobs that need them. An agent's size is measured as its **scarcity**: the
  * weighted sum of its fractions of the cluster's resources. With 1 % of the cpus and 2 % of the memory, that is 0.03.
- * On a busy cluster, this order holds within each family of agents (families.ts).
+ * While families count, this order holds within each family of agents (families.ts).
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';

@@ -9,7 +9,7 @@ import { amountsOn } from '../cluster/quotas.js';
 import { takeFrom } from '../cluster/hosts.js';
 import type { SchedulerCache, Claim, Entry, TaskClass, ClaimGroup, Placement, Host } from '../model.js';
 import { isOverdue, outranks } from '../order.js';
-import { leaveClass, setLeft } from '../requests/task-classes.js';
+import { leaveClass } from '../requests/task-classes.js';
 import { Competitors } from './competitors.js';
 import type { Starts } from './offers.js';
 import { PassedOver } from './passed-over.js';
@@ -135,7 +135,7 @@ export class Scan {
   private start({ cursor, entry }: Attempt, placements: readonly Placement[], share: number): ScanEnd {
     const taskClass = entry.taskClass!;
     const end = placements.map((placement) => this.occupy(entry, placement)).reduce(combined);
-    setLeft(entry, entry.left - taskClass.gangSize);
+    entry.left -= taskClass.gangSize;
     this.search.starts++;
     if (taskClass.maxPerAgent < Infinity) taskClass.hasCapacity = null;
 

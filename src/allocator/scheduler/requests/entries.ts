@@ -11,7 +11,7 @@ import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
 import type { SchedulerCache, Entry, TaskClass, Shape } from '../model.js';
 import { delayOf } from '../order.js';
 import { applyConditions, couldRun } from './agent-conditions.js';
-import { joinClass, type ClassKeys, leaveClass, setLeft } from './task-classes.js';
+import { joinClass, type ClassKeys, leaveClass } from './task-classes.js';
 import { isQueued, tasksByAgent, tierOf } from './records.js';
 import { shapeOf } from './shapes.js';
 
@@ -91,7 +91,7 @@ export function putEntry(state: AllocatorState, cache: SchedulerCache, client: C
   entry.record = record;
   entry.shape = shape;
   entry.capabilities = client.framework.capabilities;
-  setLeft(entry, record.wanted);
+  entry.left = record.wanted;
 
   if (isQueued(record)) setPlaces(state, cache, entry, record);
   if (entry.left === 0) {

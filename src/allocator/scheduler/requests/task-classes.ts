@@ -107,7 +107,6 @@ function newClass(cache: SchedulerCache, key: string, claimGroup: ClaimGroup, sh
     size: sizeOfTask(cache, shape),
     claimGroup,
     entries: [],
-    left: 0,
     excluded: NO_AGENTS,
     avoided: NO_AGENTS,
     silent: NO_AGENTS,
@@ -131,15 +130,8 @@ export function joinClass(cache: SchedulerCache, entry: Entry, keys: ClassKeys):
   }
 
   entry.taskClass = taskClass;
-  taskClass.left += entry.left;
   changeEntries(taskClass, (entries) => insert(taskClass, entries, entry));
   return taskClass;
-}
-
-/** Sets the number of a request's tasks that have yet to start. */
-export function setLeft(entry: Entry, left: number): void {
-  if (entry.taskClass !== null) entry.taskClass.left += left - entry.left;
-  entry.left = left;
 }
 
 /** Re-sorts a request that has gained or lost a claim. Returns the index of its class in the user's queue. */
@@ -158,7 +150,6 @@ export function reorder(entry: Entry): number {
 export function leaveClass(cache: SchedulerCache, entry: Entry): number {
   const taskClass = entry.taskClass!;
   entry.taskClass = null;
-  taskClass.left -= entry.left;
   const position = changeEntries(taskClass, (entries) => remove(entries, entry));
   if (taskClass.entries.length > 0) return position;
 
