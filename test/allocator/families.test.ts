@@ -12,7 +12,7 @@ function size(cpus, mem, hasGpus = false) {
 }
 
 function familiesIn(...groups) {
-  return new Families(new Map(groups.map(([count, agent]) => [agent, count])));
+  return new Families(groups.map(([count, agent]) => ({ size: agent, count })));
 }
 
 /** Models, ladders of close ratios, and agents without cpus or memory. */

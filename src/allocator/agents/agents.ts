@@ -38,6 +38,7 @@ export function removeAgent(state: AllocatorState, id: string): void {
   const { holders } = agent;
   state.roleTree.untrackReservations(agent.total);
   state.totals.change(agent.total.scalarQuantities(), NO_QUANTITIES);
+  state.families.groups.noteChanges([agent.index]);
   for (const entry of agent.unclaimed) state.unclaimed.get(entry.frameworkId)?.delete(agent);
   dropFiltersOf(state, agent);
   state.program.removeAgent(agent.index);
@@ -80,6 +81,7 @@ function countNewTotal(state: AllocatorState, indexes: readonly number[], before
   }
 
   state.totals.change(scalarsOf([[before.total, indexes.length]]), scalarsOf([[total, indexes.length]]));
+  state.families.groups.noteChanges(indexes);
   if (barsOf(state, before) !== barsOf(state, after)) sendAgents(state, indexes);
   state.ledger.setTotals(indexes, total);
   state.scheduler.touchAgents(indexes, 0, indexes.length);

@@ -13,6 +13,12 @@ export interface AgentSize extends Size {
   readonly hasGpus: boolean;
 }
 
+/** A number of agents with the same size. */
+export interface EqualAgents {
+  readonly size: AgentSize;
+  readonly count: number;
+}
+
 /**
  * The fraction of the cluster from which families count. For stated demand, running and waiting work must need this
  * much of the cpus or of the memory. For jobs, this much of both must be allocated.
@@ -71,9 +77,9 @@ export class Families {
   /** An agent with more cpus or more memory than this counts as rare and large. */
   private readonly usual: Size;
 
-  /** `agents` has the number of agents of each size. Equal sizes may be listed several times. */
-  constructor(agents: ReadonlyMap<AgentSize, number>) {
-    const ratios = Float64Array.from(agents.keys(), ratioOf).sort();
+  /** Equal sizes may be listed several times. */
+  constructor(agents: readonly EqualAgents[]) {
+    const ratios = new Float64Array(agents.map(({ size }) => ratioOf(size))).sort();
     for (let first = 0; first < ratios.length;) {
       const last = this.lastOfFamily(ratios, first);
       this.ratios.push(Math.sqrt(ratios[first]! * ratios[last]!));
@@ -81,7 +87,7 @@ export class Families {
       first = last + 1;
     }
 
-    const withoutGpus = [...agents].filter(([size]) => !size.hasGpus);
+    const withoutGpus = agents.filter(({ size }) => !size.hasGpus);
     this.usual = { cpus: LARGE * commonAmount(withoutGpus, 'cpus'), mem: LARGE * commonAmount(withoutGpus, 'mem') };
   }
 
@@ -118,14 +124,14 @@ export class Families {
 }
 
 /** The largest amount of a resource that remains when the rare agents with the most of it are left out. */
-function commonAmount(agents: readonly (readonly [Size, number])[], name: keyof Size): number {
-  const count = agents.reduce((sum, [, equal]) => sum + equal, 0);
+function commonAmount(agents: readonly EqualAgents[], name: keyof Size): number {
+  const count = agents.reduce((sum, equal) => sum + equal.count, 0);
   const handful = Math.min(HANDFUL, Math.ceil(count / RARE_HANDFUL) - 1);
   let rare = Math.max(1, handful, Math.ceil(count / RARE) - 1);
 
-  for (const [size, equal] of agents.toSorted(([a], [b]) => b[name] - a[name])) {
-    rare -= equal;
-    if (rare < 0) return size[name];
+  for (const equal of agents.toSorted((a, b) => b.size[name] - a.size[name])) {
+    rare -= equal.count;
+    if (rare < 0) return equal.size[name];
   }
   return Infinity;
 }

@@ -88,6 +88,7 @@ function fillColumns(
   const { total } = profile;
   const { unavailability = null } = batch;
   state.totals.change(NO_QUANTITIES, scalarsOf([[total, indexes.length]]));
+  state.families.groups.noteChanges(indexes);
   const isReserved = total.lots.some((lot) => lot.descriptor.reservedRole !== null);
   if (isReserved) for (let i = 0; i < indexes.length; i++) state.roleTree.trackReservations(total);
   agents.add(indexes, batch, state.nextOrdinal, profile);

@@ -93,6 +93,7 @@ function moveTotal(
     state.totals.change(consumed.scalarQuantities(), converted.scalarQuantities());
   }
   agent.change({ total });
+  state.families.groups.noteChanges([agent.index]);
   state.ledger.setTotals([agent.index], total);
   if (concerns(conversions, (lot) => lot.descriptor.name === 'gpus')) sendAgent(state, agent);
 }

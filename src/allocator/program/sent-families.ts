@@ -1,4 +1,4 @@
-/** Sends the agents' families to the engine. This reads all agents, so it is put off until a client states demand. */
+/** Sends the agents' families to the engine. The first time reads all agents, so it waits for stated demand. */
 import type { AgentColumns } from '../agents/agent-columns.js';
 import { type AgentSize, Families } from '../agents/families.js';
 import { SizeGroups } from '../agents/size-groups.js';
@@ -24,7 +24,9 @@ export class SentFamilies {
   isStale = true;
   /** Whether the agents had several families when these were last sent. */
   areSeveral = false;
-  private readonly groups = new SizeGroups();
+  readonly groups = new SizeGroups();
+  /** Whether the engine lacks the family of agents that have not changed themselves. */
+  private needsAllAgents = true;
   /** The program to which the families were sent. `sent` has the family that it was given for each agent. */
   private program: EngineProgram | null = null;
   private sent = new Int32Array(0);
@@ -32,18 +34,22 @@ export class SentFamilies {
   send({ agents, encoding, program }: Cluster): void {
     if (!this.areNeeded || !this.isStale) return;
 
-    if (program !== this.program) this.sent.fill(0);
+    if (program !== this.program) {
+      this.sent.fill(0);
+      this.needsAllAgents = true;
+    }
     this.program = program;
     this.isStale = false;
 
-    this.groups.update(agents);
+    const changed = this.groups.update(agents);
     const groups = [...this.groups.byKey.values()];
-    const families = new Families(new Map(groups.map(({ size, count }) => [size, count])));
+    const families = new Families(groups);
     const cpusKind = encoding.kindIfKnown('cpus');
     const memKind = encoding.kindIfKnown('mem');
     this.areSeveral = families.ratios.length > 1;
     if (!this.areSeveral || cpusKind === undefined || memKind === undefined) {
       program.setFamilies(0, 0, []);
+      this.needsAllAgents = true;
       return;
     }
 
@@ -56,17 +62,23 @@ export class SentFamilies {
     });
 
     program.setFamilies(cpusKind, memKind, list);
-    groups.forEach((group, at) => (group.family = usedKeys.indexOf(keys[at]!)));
-    this.sendChanged(program);
+    groups.forEach((group, at) => {
+      const family = usedKeys.indexOf(keys[at]!);
+      if (group.family !== null && group.family !== family) this.needsAllAgents = true;
+      group.family = family;
+    });
+
+    this.sendAgents(program, this.needsAllAgents ? agents.all.members() : changed);
+    this.needsAllAgents = false;
   }
 
-  private sendChanged(program: EngineProgram): void {
+  private sendAgents(program: EngineProgram, indexes: Int32Array): void {
     const { ofAgents } = this.groups;
     if (ofAgents.length > this.sent.length) this.sent = grown(Int32Array, this.sent, 2 * ofAgents.length);
 
-    for (let index = 0; index < ofAgents.length; index++) {
-      const family = ofAgents[index]?.family;
-      if (family === undefined || family === this.sent[index]) continue;
+    for (const index of indexes) {
+      const family = ofAgents[index]?.family ?? null;
+      if (family === null || family === this.sent[index]) continue;
 
       program.setAgentFamily(index, family);
       this.sent[index] = family;

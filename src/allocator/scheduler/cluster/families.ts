@@ -36,7 +36,7 @@ export function assignFamilies(cache: SchedulerCache): void {
   }
 
   const groups = [...equalHosts.values()].map((hosts) => ({ hosts, size: sizeOfAgent(cache, hosts[0]!) }));
-  const families = new Families(new Map(groups.map(({ hosts, size }) => [size, hosts.length])));
+  const families = new Families(groups.map(({ hosts, size }) => ({ size, count: hosts.length })));
   cache.familyRatios = families.ratios;
 
   for (const { hosts, size } of groups) {
