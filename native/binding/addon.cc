@@ -5,6 +5,10 @@
  * The module uses node-addon-api, but the methods of an engine use plain Node-API (see call.h): a worker may be
  * terminated during a call, and calls must be cheap.
  */
+
+// In a worker that is terminated while it loads the addon, every call fails, and the error cannot be thrown either.
+// Without this definition, node-addon-api then aborts the whole process.
+#define NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS
 #include <napi.h>
 
 #include <string>

@@ -2,7 +2,7 @@
  * A call from JavaScript: reads and validates its arguments.
  *
  * It uses plain Node-API. In a worker that is being terminated every Node-API call may fail, even throwing an error.
- * The C++ wrapper node-addon-api then aborts the process; a plain call can return.
+ * A plain call can then simply return.
  */
 #pragma once
 

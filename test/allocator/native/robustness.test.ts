@@ -1,5 +1,6 @@
 /** Invalid use of the addon gives JavaScript errors and never a crash, also with any order of garbage collection. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -318,4 +319,29 @@ test('each worker has its own engines, which are freed at its exit', { skip }, a
   assert.ok(first.includes('done') && second.includes('done') && third.includes('busy'));
   assert.equal(here.cycle(1, true, new Int32Array(8), new Float64Array(12), 0), 2);
   here.close();
+});
+
+/** Terminates workers just as they load the addon. An abort would end the whole process, so it runs in a child. */
+const TERMINATES_LOADERS = `
+  const { Worker } = require('node:worker_threads');
+  const loader = \`
+    const { path, isLoading } = require('node:worker_threads').workerData;
+    Atomics.store(isLoading, 0, 1);
+    Atomics.notify(isLoading, 0);
+    for (;;) process.dlopen({ exports: {} }, path);
+  \`;
+  (async () => {
+    for (let i = 0; i < 20; i++) {
+      const isLoading = new Int32Array(new SharedArrayBuffer(4));
+      const worker = new Worker(loader, { eval: true, workerData: { path: process.argv[1], isLoading } });
+      Atomics.wait(isLoading, 0, 0);
+      await worker.terminate();
+    }
+  })();
+`;
+
+test('a worker that is terminated while it loads the addon does not abort the process', { skip }, () => {
+  assert.ok('addon' in loaded);
+  const { status, stderr } = spawnSync(process.execPath, ['-e', TERMINATES_LOADERS, loaded.path], { encoding: 'utf8' });
+  assert.equal(status, 0, stderr);
 });
