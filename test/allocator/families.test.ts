@@ -1,7 +1,7 @@
 /** The rules that sort agents into families, by example, by their laws, and against their slow twin. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Families, nearestFirst, ratioOf } from '../../src/allocator/agents/families.js';
+import { Families, orderOfFamilies, ratioOf, Tier } from '../../src/allocator/agents/families.js';
 import { familiesOf, isRareAndLarge, nearestFamilies } from '../oracle/families.js';
 import fc from '../property.js';
 
@@ -9,6 +9,10 @@ const GB = 1024;
 
 function size(cpus, mem, hasGpus = false) {
   return { cpus: 1000 * cpus, mem: 1000 * mem, hasGpus };
+}
+
+function nearestFirst(ratios, ofTask) {
+  return orderOfFamilies(ratios.map((ratio) => ({ tier: Tier.USUAL, ratio })), ofTask);
 }
 
 function familiesIn(...groups) {
@@ -67,20 +71,20 @@ test('a task tries the family with the nearest ratio first, by factor and not by
 
 test('a large agent is rare if it is the only one, one of a handful, or of less than a twentieth', () => {
   const [usual, large] = [size(16, 64 * GB), size(16, 1024 * GB)];
-  const isRare = (others, count) => familiesIn([others, usual], [count, large]).isRareAndLarge(large);
+  const isRare = (others, count) => familiesIn([others, usual], [count, large]).tierOf(large) === Tier.RARE_AND_LARGE;
 
   assert.deepEqual([isRare(1, 1), isRare(2, 2), isRare(96, 4), isRare(95, 5)], [true, false, true, false]);
   assert.deepEqual([isRare(9, 2), isRare(8, 2), isRare(30, 4), isRare(30, 5)], [true, false, true, false]);
   assert.equal(isRare(0, 1), false);
-  assert.equal(familiesIn([1, usual], [99, large]).isRareAndLarge(usual), false);
+  assert.equal(familiesIn([1, usual], [99, large]).tierOf(usual), Tier.USUAL);
 });
 
 test('an agent that is a little larger, or has GPUs, is not rare and large', () => {
   const [larger, withGpus] = [size(24, 96 * GB), size(128, 1024 * GB, true)];
   const families = familiesIn([50, size(16, 64 * GB)], [1, larger], [1, withGpus]);
 
-  assert.equal(families.isRareAndLarge(larger), false);
-  assert.equal(families.isRareAndLarge(withGpus), false);
+  assert.equal(families.tierOf(larger), Tier.USUAL);
+  assert.equal(families.tierOf(withGpus), Tier.WITH_GPUS);
 });
 
 test('ratios in a family differ by at most a quarter, and the order of the agents does not matter', () => {
@@ -108,7 +112,7 @@ test('families, their order for a task and the rare agents are those of the slow
     );
     for (const [, agent] of groups) {
       assert.ok(expected[families.familyOf(agent)].agents.includes(agent));
-      assert.equal(families.isRareAndLarge(agent), isRareAndLarge(agent, agents));
+      assert.equal(families.tierOf(agent) === Tier.RARE_AND_LARGE, isRareAndLarge(agent, agents));
     }
   };
   fc.assert(fc.property(GROUPS, SIZE, check), RUNS);

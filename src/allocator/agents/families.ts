@@ -52,20 +52,31 @@ export function ratioOf({ cpus, mem }: Size): number {
   return cpus === 0 ? HIGHEST_RATIO : mem / cpus;
 }
 
-/**
- * Returns the numbers of the families, ordered by how near their ratio is to `ratio`. `ratios` must be ascending. In a
- * tie, the family with the lower ratio comes first.
- */
-export function nearestFirst(ratios: readonly number[], ratio: number): number[] {
-  const order: number[] = [];
-  let above = 0;
-  while (above < ratios.length && ratios[above]! < ratio) above++;
+/** A task tries all families of a tier before those of the next one. */
+export const Tier = { USUAL: 0, RARE_AND_LARGE: 1, WITH_GPUS: 2 } as const;
 
-  for (let below = above - 1; order.length < ratios.length;) {
-    const isBelowNearer = above === ratios.length || (below >= 0 && ratio / ratios[below]! <= ratios[above]! / ratio);
-    order.push(isBelowNearer ? below-- : above++);
-  }
-  return order;
+/** The agents of one family that are in the same tier. */
+export interface TieredFamily {
+  readonly tier: number;
+  /** Memory per cpu. */
+  readonly ratio: number;
+}
+
+function distance(a: number, b: number): number {
+  return a > b ? a / b : b / a;
+}
+
+/**
+ * Negative if a task with this ratio tries `a` before `b`: by tier, then the nearer one. In a tie, callers take the
+ * family with the lower number. native/core/family_table.cc has the same order.
+ */
+export function compareFamilies(a: TieredFamily, b: TieredFamily, ratio: number): number {
+  return a.tier - b.tier || distance(a.ratio, ratio) - distance(b.ratio, ratio);
+}
+
+/** The numbers of the families, in the order in which a task with this ratio tries them. */
+export function orderOfFamilies(families: readonly TieredFamily[], ratio: number): number[] {
+  return families.map((_, at) => at).sort((a, b) => compareFamilies(families[a]!, families[b]!, ratio));
 }
 
 export class Families {
@@ -97,9 +108,10 @@ export class Families {
     return this.highestRatios.findIndex((highest) => ratio <= highest);
   }
 
-  /** Rare, large agents are used last, since some tasks fit nowhere else. Agents with GPUs have their own rule. */
-  isRareAndLarge({ cpus, mem, hasGpus }: AgentSize): boolean {
-    return !hasGpus && (cpus > this.usual.cpus || mem > this.usual.mem);
+  /** Rare large agents, and then those with GPUs, are used last, since some tasks fit nowhere else. */
+  tierOf({ cpus, mem, hasGpus }: AgentSize): number {
+    if (hasGpus) return Tier.WITH_GPUS;
+    return cpus > this.usual.cpus || mem > this.usual.mem ? Tier.RARE_AND_LARGE : Tier.USUAL;
   }
 
   /**

@@ -2,8 +2,8 @@
  * Operations on agents and their exclusions (see `opcodes.ts`). Twin of
  * native/core/agent_operations.
  */
+import type { TieredFamily } from '../agents/families.js';
 import { AgentSet, WORD_BITS } from './agent-set.js';
-import type { EngineFamily } from './family-table.js';
 import { Op } from './opcodes.js';
 import type { Handlers, Operands } from './operands.js';
 
@@ -69,7 +69,7 @@ function setMaxHashed(p: Operands): void {
 function setFamilies(p: Operands): void {
   const cpusKind = p.integer(0, p.kinds);
   const memKind = p.integer(0, p.kinds);
-  const list: EngineFamily[] = [];
+  const list: TieredFamily[] = [];
   for (let count = p.count(); count > 0; count--) list.push({ tier: p.count(), ratio: p.positive() });
   p.tables.agents.families.set(list, cpusKind, memKind);
 }

@@ -2,20 +2,14 @@
  * The families of an engine's agents, and which of them is nearest to a task. Twin of native/core/family_table. The
  * caller sorts the agents into families. Agents that are used later than others form families of a higher tier.
  */
-import { ratioOf } from '../agents/families.js';
+import { compareFamilies, ratioOf, type TieredFamily } from '../agents/families.js';
 import { type EngineRequest, needOf } from './request.js';
 import { grown } from './grown.js';
-
-export interface EngineFamily {
-  readonly tier: number;
-  /** Memory per cpu. */
-  readonly ratio: number;
-}
 
 export const NO_FAMILY = -1;
 
 export class FamilyTable {
-  list: readonly EngineFamily[] = [];
+  list: readonly TieredFamily[] = [];
   cpusKind = 0;
   memKind = 0;
   private familyOfAgent = new Int32Array(0);
@@ -24,7 +18,7 @@ export class FamilyTable {
 
   constructor(private readonly kinds: number) {}
 
-  set(list: readonly EngineFamily[], cpusKind: number, memKind: number): void {
+  set(list: readonly TieredFamily[], cpusKind: number, memKind: number): void {
     this.list = list;
     this.cpusKind = cpusKind;
     this.memKind = memKind;
@@ -83,16 +77,7 @@ export class FamilyTable {
 
   /** Families are tried by tier, then by distance, then by number. */
   private isBefore(one: number, other: number, ratio: number): boolean {
-    const a = this.list[one]!;
-    const b = this.list[other]!;
-    if (a.tier !== b.tier) return a.tier < b.tier;
-
-    const own = distance(a.ratio, ratio);
-    const others = distance(b.ratio, ratio);
-    return own === others ? one < other : own < others;
+    const order = compareFamilies(this.list[one]!, this.list[other]!, ratio);
+    return order === 0 ? one < other : order < 0;
   }
-}
-
-function distance(a: number, b: number): number {
-  return a > b ? a / b : b / a;
 }

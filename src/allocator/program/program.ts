@@ -6,7 +6,7 @@ import { MeteError } from '../../base/errors.js';
 import type { AgentSet } from '../engine/agent-set.js';
 import type { EngineDescriptor } from '../engine/descriptors.js';
 import type { AllocationEngine } from '../engine/engine.js';
-import type { EngineFamily } from '../engine/family-table.js';
+import type { TieredFamily } from '../agents/families.js';
 import { Op, SAME_VALUE } from '../engine/opcodes.js';
 
 /** An amount for each kind. */
@@ -291,7 +291,7 @@ export class EngineProgram {
     this.write(Op.SET_MAX_HASHED, agents);
   }
 
-  setFamilies(cpusKind: number, memKind: number, families: readonly EngineFamily[]): void {
+  setFamilies(cpusKind: number, memKind: number, families: readonly TieredFamily[]): void {
     const operands = families.flatMap(({ tier, ratio }) => [tier, ratio]);
     this.write(Op.SET_FAMILIES, cpusKind, memKind, families.length, ...operands);
   }

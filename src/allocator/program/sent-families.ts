@@ -1,14 +1,10 @@
 /** Sends the agents' families to the engine. The first time reads all agents, so it waits for stated demand. */
 import type { AgentColumns } from '../agents/agent-columns.js';
-import { type AgentSize, Families } from '../agents/families.js';
+import { Families, type TieredFamily } from '../agents/families.js';
 import { SizeGroups } from '../agents/size-groups.js';
-import type { EngineFamily } from '../engine/family-table.js';
 import { grown } from '../engine/grown.js';
 import type { Encoding } from './encoding.js';
 import type { EngineProgram } from './program.js';
-
-/** A task tries all families of a tier before those of the next one. */
-const Tier = { USUAL: 0, RARE_AND_LARGE: 1, WITH_GPUS: 2 } as const;
 
 /** The part of the allocator's state used here. */
 interface Cluster {
@@ -55,9 +51,9 @@ export class SentFamilies {
 
     // A family becomes one engine family for each tier in which it has agents. Number them by tier, then by ratio.
     const count = families.ratios.length;
-    const keys = groups.map(({ size }) => tierOf(families, size) * count + families.familyOf(size));
+    const keys = groups.map(({ size }) => families.tierOf(size) * count + families.familyOf(size));
     const usedKeys = [...new Set(keys)].sort((a, b) => a - b);
-    const list = usedKeys.map((key): EngineFamily => {
+    const list = usedKeys.map((key): TieredFamily => {
       return { tier: Math.floor(key / count), ratio: families.ratios[key % count]! };
     });
 
@@ -84,9 +80,4 @@ export class SentFamilies {
       this.sent[index] = family;
     }
   }
-}
-
-function tierOf(families: Families, size: AgentSize): number {
-  if (size.hasGpus) return Tier.WITH_GPUS;
-  return families.isRareAndLarge(size) ? Tier.RARE_AND_LARGE : Tier.USUAL;
 }

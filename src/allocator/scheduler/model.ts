@@ -6,7 +6,7 @@
  * one amount for each section and kind, at the index `section * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
-import type { Size } from '../agents/families.js';
+import type { Size, TieredFamily } from '../agents/families.js';
 import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
 
 /** The values of `--plan-order`. */
@@ -40,7 +40,7 @@ export interface Host {
   readonly agent: AgentRecord;
   /** The agent's index in `SchedulerCache.hosts`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
-  /** An index into `SchedulerCache.familyRatios`, or `LAST_FAMILY` (cluster/families.ts). */
+  /** An index into `SchedulerCache.families`, if there are any (cluster/families.ts). */
   family: number;
   /**
    * A snapshot of the agent's properties, such as its total resources. If the live properties differ from it, the
@@ -318,8 +318,8 @@ export interface SchedulerCache {
   /** The reserved resources of the whole cluster, by kind. */
   readonly reservedTotal: number[];
   readonly reservedFree: number[];
-  /** The ratio of memory to cpus of each family of agents, ascending. */
-  familyRatios: readonly number[];
+  /** The families of agents; none if all agents have about the same ratio of memory to cpus. */
+  families: readonly TieredFamily[];
   /** Whether tasks prefer the nearest family: there are several, and both cpus and memory are scarce. */
   usesFamilies: boolean;
   /** The quotas by the name of their top-level role. */

@@ -108,7 +108,7 @@ function newCache(state: AllocatorState): SchedulerCache {
     free: names.map(() => 0),
     reservedTotal: names.map(() => 0),
     reservedFree: names.map(() => 0),
-    familyRatios: [],
+    families: [],
     usesFamilies: false,
     quotas: new Map(),
     entries: new Map(),

@@ -3,12 +3,12 @@
  * of memory to cpus, the nearest to its own first. Within a family, and at other times, ranks.ts decides.
  */
 import type { Resources } from '../../../resources/resources.js';
-import { type AgentSize, BUSY_LOAD, Families, nearestFirst, ratioOf, type Size } from '../../agents/families.js';
+import { type AgentSize, BUSY_LOAD, Families, orderOfFamilies, ratioOf, type Size, Tier } from '../../agents/families.js';
 import type { Host, SchedulerCache, Shape, TaskClass } from '../model.js';
 import { sumOfSections } from './sections.js';
 
-/** Stands for the family of rare large agents and agents with GPUs, which all tasks try last. */
-export const LAST_FAMILY = -1;
+/** Jobs try all rare large agents and agents with GPUs by their ranks, so these are one family, of any ratio. */
+const LAST_FAMILY = { tier: Tier.RARE_AND_LARGE, ratio: 1 };
 
 function sizeOfAgent({ names }: SchedulerCache, { total }: Host): AgentSize {
   const amountOf = (name: string): number =>
@@ -37,10 +37,11 @@ export function assignFamilies(cache: SchedulerCache): void {
 
   const groups = [...equalHosts.values()].map((hosts) => ({ hosts, size: sizeOfAgent(cache, hosts[0]!) }));
   const families = new Families(groups.map(({ hosts, size }) => ({ size, count: hosts.length })));
-  cache.familyRatios = families.ratios;
+  const usual = families.ratios.map((ratio) => ({ tier: Tier.USUAL, ratio }));
+  cache.families = usual.length > 1 ? [...usual, LAST_FAMILY] : [];
 
   for (const { hosts, size } of groups) {
-    const family = size.hasGpus || families.isRareAndLarge(size) ? LAST_FAMILY : families.familyOf(size);
+    const family = families.tierOf(size) === Tier.USUAL ? families.familyOf(size) : usual.length;
     for (const host of hosts) host.family = family;
   }
 }
@@ -61,7 +62,7 @@ function isScarce(cache: SchedulerCache, name: keyof Size): boolean {
  * single array would then switch families on in an idle cluster.
  */
 export function updateUsesFamilies(cache: SchedulerCache): void {
-  cache.usesFamilies = cache.familyRatios.length > 1 && isScarce(cache, 'cpus') && isScarce(cache, 'mem');
+  cache.usesFamilies = cache.families.length > 0 && isScarce(cache, 'cpus') && isScarce(cache, 'mem');
 }
 
 /**
@@ -70,7 +71,7 @@ export function updateUsesFamilies(cache: SchedulerCache): void {
  */
 export function familyOrder(cache: SchedulerCache, { size, layout }: TaskClass): readonly number[] | null {
   if (!cache.usesFamilies || layout?.isWhole.includes(true) === true) return null;
-  return [...nearestFirst(cache.familyRatios, ratioOf(size)), LAST_FAMILY];
+  return orderOfFamilies(cache.families, ratioOf(size));
 }
 
 /** Compares two agents by the order in which the tasks try them. */
