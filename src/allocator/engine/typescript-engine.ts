@@ -1,5 +1,5 @@
 /**
- * The pure TypeScript allocation engine: the twin of native/core, function by function. It is chosen when the addon
+ * The pure TypeScript allocation engine: the twin of native/core, with the same results. It is chosen when the addon
  * cannot be loaded, and it is the reference that the addon is compared with.
  */
 import { AgentTable } from './agent-table.js';

@@ -70,10 +70,6 @@ export class OfferWindows<Client extends WindowedClient> {
   /** `first`: the initial size of a window; Infinity: no windows. */
   constructor(private readonly first: number) {}
 
-  get isAnyOpen(): boolean {
-    return this.fresh.size > 0 || this.growing.size > 0;
-  }
-
   /** Opens a window when a client revives offers, or refills the one it has. */
   open(client: Client, program: EngineProgram): void {
     if (this.first === Infinity) return;
