@@ -11,8 +11,8 @@ namespace mete {
 
 namespace {
 
-/** `BUSY_LOAD` of src/allocator/agents/families.ts. */
-constexpr double BUSY_LOAD = 0.5;
+/** `FAMILY_LOAD` of src/allocator/agents/families.ts. */
+constexpr double FAMILY_LOAD = 0.5;
 
 /** After so many agents without a step, a search finds out where quota and constraints still allow one. */
 constexpr int VAIN_TRIES = 8;
@@ -44,15 +44,15 @@ Matching::Matching(EngineTables& tables, const EngineOptions& options, Visit& vi
 bool Matching::applies() {
   const FamilyTable& families = tables_.agents.families;
   if (families.count() < 2 || visit_.contention.waiting.empty()) return false;
-  return isBusy(families.cpusKind) || isBusy(families.memKind);
+  return isLoaded(families.cpusKind) || isLoaded(families.memKind);
 }
 
 /** A task that needs more than the whole cluster has is no waiting work. */
-bool Matching::isBusy(int kind) {
+bool Matching::isLoaded(int kind) {
   const SorterForest& forest = tables_.forest;
   const double total = forest.total(kind);
   double needed = forest.exists(0) ? forest.allocation(0)[kind] : 0;
-  if (needed >= BUSY_LOAD * total) return total > 0;
+  if (needed >= FAMILY_LOAD * total) return total > 0;
 
   tables_.ready.forEachStated([&](int client) {
     for (const TaskRequest& request : tables_.demands.of(client)) {
@@ -61,7 +61,7 @@ bool Matching::isBusy(int kind) {
       }
     }
   });
-  return needed >= BUSY_LOAD * total;
+  return needed >= FAMILY_LOAD * total;
 }
 
 METE_NOINLINE void Matching::run(int stage, uint32_t salt, int firstAgent, size_t mostGrants) {

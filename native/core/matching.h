@@ -1,5 +1,5 @@
 /**
- * Matches tasks to the agents that suit them, in a busy cluster with several families
+ * Matches tasks to the agents that suit them, in a loaded cluster with several families
  * (docs/internals/allocator/families.md). Twin of src/allocator/engine/matching.ts.
  *
  * A visit chooses a client for an agent. The matching goes the other way: DRF chooses a client, and its task gets an
@@ -73,7 +73,7 @@ class Matching {
     bool isOver = false;
   };
 
-  bool isBusy(int kind);
+  bool isLoaded(int kind);
   void begin(int stage, int firstAgent);
   bool canStep(int client) const;
   void bookSteps(uint32_t salt, size_t mostGrants);

@@ -12,7 +12,10 @@ function size(cpus, mem, hasGpus = false) {
 }
 
 function nearestFirst(ratios, ofTask) {
-  return orderOfFamilies(ratios.map((ratio) => ({ tier: Tier.USUAL, ratio })), ofTask);
+  return orderOfFamilies(
+    ratios.map((ratio) => ({ tier: Tier.USUAL, ratio })),
+    ofTask,
+  );
 }
 
 function familiesIn(...groups) {

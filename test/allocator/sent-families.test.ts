@@ -25,10 +25,10 @@ function allocatorWith(t, engine, agents: number) {
   return allocator;
 }
 
-/** The agents that three tasks get in a busy cluster. Their offers are then taken back. */
+/** The agents that three tasks get in a loaded cluster. Their offers are then taken back. */
 function agentsFor(allocator, mem: number) {
-  const busy = { resources: { cpus: 1, disk: 1 }, count: 100_000 };
-  allocator.setDemand('f', 'r', [{ resources: { cpus: 4, mem }, count: 3 }, busy]);
+  const backlog = { resources: { cpus: 1, disk: 1 }, count: 100_000 };
+  allocator.setDemand('f', 'r', [{ resources: { cpus: 4, mem }, count: 3 }, backlog]);
   const { offers } = allocator.allocate(0);
   for (const { agentId, resources } of offers) allocator.recoverResources('f', agentId, 'r', resources);
   allocator.setDemand('f', 'r', []);

@@ -2,7 +2,7 @@
  * One allocation cycle over the candidate agents.
  *
  * Stage 1 allocates to roles with unmet guarantees, stage 2 the rest to all roles. Roles are sorted once per agent, and
- * frameworks once per role; grants only affect later orders. A contended agent is first divided in a dry run. In a busy
+ * frameworks once per role; grants only affect later orders. A contended agent is first divided in a dry run. In a loaded
  * cluster with several families, a stage begins with a matching.
  */
 import { drawSalt, nameSalt, stageSalt } from '../../src/base/mix32.js';

@@ -46,6 +46,6 @@ export function isRareAndLarge(agent, agents) {
 }
 
 /** Whether running and waiting work, which `needs` these amounts, is enough for families to count. */
-export function isBusy(needs, total) {
+export function isLoaded(needs, total) {
   return ['cpus', 'mem'].some((name) => total[name] > 0 && 2 * needs[name] >= total[name]);
 }

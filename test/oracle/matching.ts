@@ -1,6 +1,6 @@
 /** The matching of tasks to families (docs/internals/allocator/families.md): who takes the next step, and where. */
 import { isForTasks } from './demand.js';
-import { familiesOf, isBusy, isRareAndLarge, nearestFamilies } from './families.js';
+import { familiesOf, isLoaded, isRareAndLarge, nearestFamilies } from './families.js';
 
 function sizesOf(state) {
   return state.agentsInOrder().map((agent) => {
@@ -22,7 +22,7 @@ export function areFamiliesInUse(cycle): boolean {
         if (resources.get(name) <= total[name]) needs[name] += open[i] * resources.get(name);
     });
   }
-  return isBusy(needs, total);
+  return isLoaded(needs, total);
 }
 
 export class Matching {

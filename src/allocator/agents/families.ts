@@ -23,7 +23,7 @@ export interface EqualAgents {
  * The fraction of the cluster from which families count. For stated demand, running and waiting work must need this
  * much of the cpus or of the memory. For jobs, this much of both must be allocated.
  */
-export const BUSY_LOAD = 0.5;
+export const FAMILY_LOAD = 0.5;
 
 /**
  * The ratios within a family differ by at most the factor `WIDEST_FAMILY`. The lowest ratios of two families differ by

@@ -1,12 +1,12 @@
 /**
- * Matches tasks to the agents that suit them, in a busy cluster with several families
+ * Matches tasks to the agents that suit them, in a loaded cluster with several families
  * (docs/internals/allocator/families.md). Twin of native/core/matching.
  *
  * A visit chooses a client for an agent. The matching goes the other way: DRF chooses a client, and its task gets an
  * agent of the nearest family with room. A dry run books these steps, and is rolled back. The steps of a client on one
  * agent are a piece, which is then granted as a whole.
  */
-import { BUSY_LOAD } from '../agents/families.js';
+import { FAMILY_LOAD } from '../agents/families.js';
 import type { Candidates } from './candidates.js';
 import { NOT_FOR_TASKS } from './demand.js';
 import { type EngineRequest, needOf } from './request.js';
@@ -100,22 +100,22 @@ export class Matching {
   applies(): boolean {
     const { families } = this.tables.agents;
     if (families.list.length < 2 || this.visit.contention.waiting.length === 0) return false;
-    return this.isBusy(families.cpusKind) || this.isBusy(families.memKind);
+    return this.isLoaded(families.cpusKind) || this.isLoaded(families.memKind);
   }
 
   /** A task that needs more than the whole cluster has is no waiting work. */
-  private isBusy(kind: number): boolean {
+  private isLoaded(kind: number): boolean {
     const { demands, forest, ready } = this.tables;
     const total = forest.totals[kind]!;
     let needed = forest.exists(0) ? forest.allocation[kind]! : 0;
-    if (needed >= BUSY_LOAD * total) return total > 0;
+    if (needed >= FAMILY_LOAD * total) return total > 0;
 
     ready.forEachStated((client) => {
       for (const { entries, wanted } of demands.of(client)) {
         for (const entry of entries) if (entry.kind === kind && entry.amount <= total) needed += wanted * entry.amount;
       }
     });
-    return needed >= BUSY_LOAD * total;
+    return needed >= FAMILY_LOAD * total;
   }
 
   /** Makes at most `mostGrants` grants. REQUIRES: the order has returned `firstAgent`, and no other agent. */

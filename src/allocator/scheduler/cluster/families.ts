@@ -3,7 +3,15 @@
  * of memory to cpus, the nearest to its own first. Within a family, and at other times, ranks.ts decides.
  */
 import type { Resources } from '../../../resources/resources.js';
-import { type AgentSize, BUSY_LOAD, Families, orderOfFamilies, ratioOf, type Size, Tier } from '../../agents/families.js';
+import {
+  type AgentSize,
+  FAMILY_LOAD,
+  Families,
+  orderOfFamilies,
+  ratioOf,
+  type Size,
+  Tier,
+} from '../../agents/families.js';
 import type { Host, SchedulerCache, Shape, TaskClass } from '../model.js';
 import { sumOfSections } from './sections.js';
 
@@ -46,14 +54,14 @@ export function assignFamilies(cache: SchedulerCache): void {
   }
 }
 
-/** Whether at least `BUSY_LOAD` of this resource is allocated. */
+/** Whether at least `FAMILY_LOAD` of this resource is allocated. */
 function isScarce(cache: SchedulerCache, name: keyof Size): boolean {
   const kind = cache.names.indexOf(name);
   if (kind < 0) return false;
 
   const total = cache.total[kind]! + cache.reservedTotal[kind]!;
   const allocated = total - cache.free[kind]! - cache.reservedFree[kind]!;
-  return allocated >= BUSY_LOAD * total;
+  return allocated >= FAMILY_LOAD * total;
 }
 
 /**

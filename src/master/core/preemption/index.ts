@@ -8,7 +8,7 @@ import { rescindNotices, spare, unusedNotices } from './endings.js';
 import { dueMs, killDueVictims, reviewPreemptions, serveRooms } from './lifecycle.js';
 import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
-import { runStage } from './stage.js';
+import { runCheck } from './check.js';
 
 /** The delay until the next preemption check, if the last one started preemptions but stopped at its work limit. */
 const CONTINUE_MS = 100;
@@ -53,7 +53,7 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
 
   const outlook = reviewPreemptions(state, own, effects);
   const before = own.running.size;
-  const goesOn = runStage(state, own, outlook, effects) === 'cut' && own.running.size > before;
+  const goesOn = runCheck(state, own, outlook, effects) === 'cut' && own.running.size > before;
   if (goesOn) own.nextCheckMs = nowMs + CONTINUE_MS;
   else spare(own, unusedNotices(own));
 

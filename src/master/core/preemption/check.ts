@@ -36,7 +36,7 @@ const MAX_BACKOFF = 16;
  * Starts preemptions for the waiting tasks. To keep the master responsive, it stops early at the work limit
  * (`MAX_WORK`), and then returns `cut`.
  */
-export function runStage(
+export function runCheck(
   state: MasterState,
   own: PreemptionState,
   outlook: Outlook,
