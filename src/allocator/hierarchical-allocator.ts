@@ -80,7 +80,7 @@ import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
 import { optionsFor, restoreInto } from './snapshot/snapshot.js';
 import { type AllocatorOptions, createState } from './state.js';
-import type { OfferedResources } from './demand/unanswered-offers.js';
+import type { OfferedResources } from './demand/new-offers.js';
 import { setUsage } from './roles/usage.js';
 import type { RoleUsage } from './roles/usage-table.js';
 import type { AwaitedFrameworks } from './filters/windows.js';
@@ -115,7 +115,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     super(createState(options));
     this.checks = new CallChecks(() => this.state);
     this.preemption = new PreemptionCalls(() => this.state);
-    this.steering = new SteeringCalls(() => this.state);
+    this.steering = new SteeringCalls(() => this.state, this.returns);
     this.optimistic = new OptimisticCalls(() => this.state);
   }
 

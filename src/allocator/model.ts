@@ -2,6 +2,7 @@
 import type { Attribute } from '../resources/attributes.js';
 import type { Quantities } from '../resources/quantities.js';
 import type { Resources } from '../resources/resources.js';
+import type { OfferedTasks } from './demand/offered-tasks.js';
 import type { ConstrainedAgent, OfferConstraintsFilter } from './filters/offer-constraints.js';
 import type { SorterTree, TreeNode } from './roles/sorter-tree.js';
 import type { WindowedClient } from './filters/windows.js';
@@ -271,6 +272,8 @@ export interface Client extends WindowedClient {
   readonly node: TreeNode;
   /** The requests that the client waits for, or null if it states no demand. */
   demand: readonly RequestRecord[] | null;
+  /** What became of the tasks of `demand`; null until one is offered. */
+  offered: OfferedTasks<RequestRecord> | null;
   /** Whether an offer for its demand came back unused, and it has got none since. */
   hasDeclined: boolean;
   /** The first request with wanted tasks, if it is a gang. */

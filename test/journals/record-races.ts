@@ -1,6 +1,7 @@
 /**
- * Records lost races, filters, and stated demand on unlike agents, in virtual time. `races-0.5.0.journal` and its
- * outcome were made by copying this folder to a checkout of that release, and calling `recordRaces` with seed 1.
+ * Records lost races, filters, and stated demand on unlike agents, in virtual time. `races-VERSION.journal` and its
+ * outcome were made by copying this folder to a checkout of that release, and calling `recordRaces` with seed 1,
+ * or for 0.6.0 with seed 3 and `withSizes`.
  */
 import { groupBy } from '../../src/base/group-by.js';
 import { resourcesFromMessages } from '../../src/resources/message-form.js';
@@ -81,8 +82,43 @@ function stating(world, name, size) {
   ];
 }
 
+/** States three requests every 30 s, and launches what fits, the last request first. */
+function withRequests(world) {
+  const peer = world.framework({ name: 'sizes', role: 'sizes' }, { demand: { sizes: [] } });
+  const sizes = [
+    { cpus: 4, mem: 1024 },
+    { cpus: 2, mem: 512 },
+    { cpus: 1, mem: 2048 },
+  ];
+  let waiting = [];
+  let launched = 0;
+  const launch = (offer) => {
+    let left = resourcesFromMessages(offer.resources);
+    const tasks = [];
+    waiting = waiting.filter(({ cpus, mem }) => {
+      const one = task(`sizes${launched}`, offer, `cpus:${cpus};mem:${mem}`);
+      if (!left.contains(resourcesFromMessages(one.resources))) return true;
+      left = left.minus(resourcesFromMessages(one.resources));
+      launched++;
+      tasks.push(one);
+      return false;
+    });
+    peer.launch(offer, ...tasks);
+  };
+  return [
+    peer,
+    (offers, tick) => {
+      for (const offer of offers) launch(offer);
+      if (tick % 300 !== 200 || tick < TICKS / 3) return;
+
+      waiting = sizes.flatMap((size) => Array(5).fill(size)).reverse();
+      peer.send({ type: 'REVIVE', demand: { sizes: sizes.map((resources) => ({ resources, count: 5 })) } });
+    },
+  ];
+}
+
 /** Returns the outcome and the effects of the master. */
-export function recordRaces(path, program, seed) {
+export function recordRaces(path, program, seed, withSizes = false) {
   const { world, journal } = recordedWorld(path, program, seed);
   const sizes = ['cpus:16;mem:8192', 'cpus:6;mem:32768'];
   const agents = [...sizes, ...sizes, ...sizes].map((size) => world.agent(size));
@@ -92,6 +128,7 @@ export function recordRaces(path, program, seed) {
     neighbour(world),
     stating(world, 'compute', { cpus: 2, mem: 512 }),
     stating(world, 'memory', { cpus: 0.5, mem: 4096 }),
+    ...(withSizes ? [withRequests(world)] : []),
   ];
 
   const due = Array.from({ length: TICKS + 160 }, () => []);

@@ -18,6 +18,7 @@ import type { Client } from './filling.js';
 import type { OracleFramework } from './framework.js';
 import { collecting, gangOf, refresh } from './gangs.js';
 import { areFamiliesInUse, Matching } from './matching.js';
+import { enlargeOffer, noteOffer } from './offered.js';
 import { isDefaultQuota } from './role-tree.js';
 import { canReceiveAgent, isAllocatable, isFiltered, lacksCapability, strip } from './rules.js';
 import type { OracleState } from './state.js';
@@ -187,6 +188,8 @@ class Cycle {
     const earlier = this.offers.findIndex(
       (offer) => offer.frameworkId === framework.id && offer.role === role && offer.agentId === agent.id,
     );
+    const demand = framework.demands.get(role);
+    if (demand !== undefined) (earlier < 0 ? noteOffer : enlargeOffer)(demand, agent.id, resources, tasks);
     const before = this.offers[earlier]?.resources ?? Resources.EMPTY;
     const offer: Offer = {
       frameworkId: framework.id,

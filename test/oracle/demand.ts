@@ -6,7 +6,7 @@ import type { Amounts } from './amounts.js';
 import { countMilli } from './chop.js';
 import type { DemandRequest } from './types.js';
 
-type Agent = ConstrainedAgent & { readonly id: string };
+export type Agent = ConstrainedAgent & { readonly id: string };
 
 export interface OracleRequest {
   readonly resources: Amounts;
@@ -17,6 +17,8 @@ export interface OracleRequest {
   readonly priority: number;
   /** Tasks still to be offered. */
   wanted: number;
+  /** How many more tasks are offered than wait. */
+  surplus: number;
   readonly id: string | undefined;
   /** As stated, without the count. */
   readonly fields: Omit<DemandRequest, 'count'>;
@@ -29,7 +31,7 @@ export function demandOf(requests: readonly DemandRequest[]): OracleDemand {
     const { resources, constraints, agentId, gang = false, near, priority = 0, id } = fields;
     const violates = constraints === undefined ? () => false : compileRoleConstraints(constraints, 'constraints');
     const excludes = (agent: Agent): boolean => (agentId ?? agent.id) !== agent.id || violates(agent);
-    return { resources, count, excludes, gang, near, priority, wanted: count, id, fields };
+    return { resources, count, excludes, gang, near, priority, wanted: count, surplus: 0, id, fields };
   });
 }
 
@@ -85,7 +87,7 @@ export function isForTasks({ descriptor }: Lot): boolean {
  * Takes the resources of one task after the other, request by request: at most `limit` of each that suits the agent.
  * Returns the numbers of tasks, and what they need together.
  */
-function take(
+export function take(
   demand: OracleDemand,
   agent: Agent | undefined,
   resources: Resources,
@@ -144,16 +146,4 @@ export function cutToDemand(
     needed.set(name, missing - (type === 'SCALAR' ? amountMilli : countMilli(lot)));
   }
   return { tasks, part: Resources.of(part) };
-}
-
-/** Tasks that were offered and fit into resources that came back unused are wanted again; returns whether any is. */
-export function wantAgain(
-  demand: OracleDemand,
-  agent: Agent | undefined,
-  resources: Resources,
-  heldBack: (request: OracleRequest) => number,
-): boolean {
-  const { tasks } = take(demand, agent, resources, (request) => request.count - request.wanted - heldBack(request));
-  demand.forEach((request, i) => (request.wanted += tasks[i]!));
-  return tasks.some((count) => count > 0);
 }

@@ -2,10 +2,11 @@
 import { compareUtf8 } from '../../src/base/utf8.js';
 import type { Resources } from '../../src/resources/resources.js';
 import type { OracleAgent } from './agent.js';
-import { attributeOf, type Collecting, firstUnmet, tasksIn } from './demand.js';
+import { attributeOf, type Collecting, firstUnmet, type OracleRequest, tasksIn } from './demand.js';
 import type { OracleFramework } from './framework.js';
 import type { OracleGang } from './gang.js';
 import { canReceiveAgent, lacksCapability, strip } from './rules.js';
+import { noteOffer } from './offered.js';
 import type { OracleState } from './state.js';
 import type { Offer } from './types.js';
 
@@ -39,6 +40,14 @@ export function refresh(state: OracleState, framework: OracleFramework, role: st
   if (request?.gang !== true) return;
   const rest = { isDue: true, value: null, timer: null, holdMs: 1000, pieces: [] };
   state.gangs.queue.push({ framework, role, request, ...rest });
+}
+
+/** Returns a function for the tasks of a request that its gang has gathered. */
+export function heldBackBy(state: OracleState, framework: OracleFramework, role: string) {
+  const gang = gangOf(state, framework, role);
+  return (request: OracleRequest): number => {
+    return gang?.request === request ? gang.pieces.reduce((sum, { tasks }) => sum + tasks, 0) : 0;
+  };
 }
 
 /** Stops the gangs of a framework in roles in which it accepts no offers. */
@@ -151,8 +160,16 @@ export function complete(state: OracleState): Offer[] {
     const { demands } = gang.framework;
     if (firstUnmet(demands.get(gang.role)!) !== undefined) gangs.isMore = true;
     return [...new Set(pieces.map(({ agentId }) => agentId))].map((agentId) => {
-      const own = pieces.filter((piece) => piece.agentId === agentId).map(({ resources }) => resources);
-      const resources = own.reduce((sum, part) => sum.plus(part));
+      const own = pieces.filter((piece) => piece.agentId === agentId);
+      const resources = own.map((piece) => piece.resources).reduce((sum, part) => sum.plus(part));
+      const count = own.reduce((sum, { tasks }) => sum + tasks, 0);
+      const demand = demands.get(gang.role)!;
+      noteOffer(
+        demand,
+        agentId,
+        resources,
+        demand.map((request) => (request === gang.request ? count : 0)),
+      );
       const unavailability = state.agents.get(agentId)!.maintenance?.unavailability ?? null;
       return { frameworkId: gang.framework.id, role: gang.role, agentId, resources, unavailability, gang: number };
     });

@@ -2,8 +2,8 @@
 import { applyConversions, applyOperation, type Conversion, type Operation } from '../../src/resources/operations.js';
 import type { Resources } from '../../src/resources/resources.js';
 import { checkHeld, knownAgent, knownFramework, refuse } from './checks.js';
-import { type OracleRequest, wantAgain } from './demand.js';
-import { gangOf, offeredOn, refresh } from './gangs.js';
+import { heldBackBy, offeredOn, refresh } from './gangs.js';
+import { wantAgain } from './offered.js';
 import { refusalMs } from './refusal.js';
 import type { OracleState } from './state.js';
 import type { Filters } from './types.js';
@@ -63,15 +63,13 @@ export function recoverResources(
   if (framework === undefined || resources.isEmpty) return;
   if (agent !== undefined) checkHeld(offeredOn(state, agent, framework, role), resources);
   const demand = framework.demands.get(role);
-  const gang = gangOf(state, framework, role);
-  const heldBack = (request: OracleRequest): number => {
-    return gang?.request === request ? gang.pieces.reduce((sum, { tasks }) => sum + tasks, 0) : 0;
-  };
-  if (isUnused && demand !== undefined && wantAgain(demand, agent, resources, heldBack)) {
+  const heldBack = heldBackBy(state, framework, role);
+  const tasks = isUnused && demand !== undefined ? wantAgain(demand, agentId, agent, resources, heldBack) : [];
+  if (tasks.some((count) => count > 0)) {
     state.note('tasks wanted again');
     framework.declinedRoles.add(role);
-    refresh(state, framework, role);
   }
+  if (tasks.some((count) => count !== 0)) refresh(state, framework, role);
   if (agent === undefined) return;
   state.takeBack(agent, frameworkId, role, resources);
   const refusedMs = refusalMs(filters);

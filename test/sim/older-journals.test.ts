@@ -80,6 +80,15 @@ test('a journal of 0.5.0 with lost races, filters and stated demand on unlike ag
   assert.match(notes, /follows the journal.*\n.*rejected 48 tasks.*$/);
 });
 
+test('a journal of 0.6.0 replays its races, and is followed once stated demand counts differently', () => {
+  const path = (extension) => fileURLToPath(new URL(`../journals/races-0.6.0.${extension}`, import.meta.url));
+  const { outcome, effects, notes } = play(path('journal'));
+  assert.deepEqual(outcome, readFileSync(path('txt'), 'utf8').trimEnd().split('\n'));
+  assert.equal(effects.filter(({ message }) => message?.status?.state === 'TASK_LOST').length, 23);
+  assert.ok(effects.some(({ text }) => text === 'ACCEPT lost a race for its offers'));
+  assert.match(notes, /follows the journal.*\n.*rejected \d+ tasks.*$/);
+});
+
 test('a task that is launched just before the end of a journal is staging', () => {
   const { outcome } = playChanged((events) => events.slice(0, events.findIndex(launches('t5')) + 1));
   assert.match(outcome.join('\n'), /^task reviving t5 TASK_STAGING /m);

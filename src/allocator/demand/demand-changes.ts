@@ -1,12 +1,10 @@
-/** Changes a client's demand, when the client states a new one or returns an offer unused. */
-import type { Resources } from '../../resources/resources.js';
-import { amountsFor } from '../../resources/task-resources.js';
+/** Changes a client's demand: replaces it, or corrects its wanted tasks. */
 import { releaseRequestMask } from '../filters/exclusion-masks.js';
-import { countTasks, isPlanned, sendDemand, setDeclined } from './demand.js';
+import { sendDemand, setDeclined } from './demand.js';
 import { refreshGang } from './gangs.js';
-import type { Client, PlannedOffer, RequestRecord } from '../model.js';
+import type { Client, RequestRecord } from '../model.js';
 import { assignIdentities } from '../scheduler/requests/identities.js';
-import { countOffer, dropQueue } from '../scheduler/requests/changes.js';
+import { dropQueue } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 
 /** Replaces the demand of a client. Null means that the client states no demand. */
@@ -17,6 +15,7 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   assignIdentities(state, client, demand ?? []);
   if (demand?.some(({ identity }) => identity !== undefined) === true) state.scheduler.clients.add(client);
   client.demand = demand;
+  client.offered = null;
   if (demand === null) setDeclined(state, client, false);
   state.clients.refresh(client);
   refreshGang(state, client);
@@ -26,47 +25,26 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   if (demand !== null) state.windows.close(client, state.program);
 }
 
-/**
- * Returns the requests that an offer may have been made for. An offer without `planned` matches the unplanned requests,
- * or all requests if the client has only planned ones.
- */
-function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | undefined): readonly RequestRecord[] {
-  if (planned !== undefined) return demand.filter(({ identity }) => identity?.serial === planned.serial);
-  return demand.some(isPlanned) && !demand.every(isPlanned) ? demand.filter((one) => !isPlanned(one)) : demand;
+/** The tasks of a request that would be wanted if no offer were open. REQUIRES: `client.offered` is set. */
+export function mostWanted({ offered, gang }: Client, index: number): number {
+  const request = offered!.demand[index]!;
+  return request.count - offered!.launched[index]! - (gang?.request === request ? gang.heldTasks : 0);
 }
 
 /**
- * Handles resources of an offer that came back unused: the tasks that fit into them count as wanted again. The agent
- * may have been removed. A planned offer affects only the request that it was made for.
+ * Adds to the wanted tasks of each request. What would make them negative is kept as its surplus. Returns whether any
+ * change is positive. REQUIRES: `client.offered` is set.
  */
-export function wantAgain(
-  state: AllocatorState,
-  client: Client,
-  agentId: string,
-  resources: Resources,
-  planned: PlannedOffer | undefined,
-): void {
-  if (client.demand === null) return;
-  const agent = state.agents.get(agentId);
-  const left = amountsFor(resources);
-  const queued = planned && state.scheduler.queues.byClient.get(client)?.bySerial.get(planned.serial);
-  if (queued !== undefined) {
-    countOffer(state, queued, agentId, -countTasks(queued, left, queued.offered.get(agentId) ?? 0));
-    return;
-  }
-  let any = false;
-  for (const request of requestsFor(client.demand, planned)) {
-    const heldBack = client.gang?.request === request ? client.gang.heldTasks : 0;
-    const offered = request.count - request.wanted - heldBack;
-    if (offered === 0 || (agent !== undefined && request.excludes?.(agent) === true)) continue;
-    const tasks = countTasks(request, left, offered);
-    if (tasks === 0) continue;
-    for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
-    request.wanted += tasks;
-    any = true;
-  }
-  if (!any) return;
-  if (!client.demand.every(isPlanned)) setDeclined(state, client, true);
+export function changeWanted(state: AllocatorState, client: Client, changes: readonly number[]): boolean {
+  if (changes.every((change) => change === 0)) return false;
+
+  const offered = client.offered!;
+  offered.demand.forEach((request, index) => {
+    const balance = Math.min(offered.balanceOf(index) + changes[index]!, mostWanted(client, index));
+    request.wanted = Math.max(0, balance);
+    offered.surplus[index] = Math.max(0, -balance);
+  });
   refreshGang(state, client);
   sendDemand(state, client);
+  return changes.some((change) => change > 0);
 }

@@ -4,6 +4,7 @@
  * The request records count how many tasks are still wanted. The engine decides on a copy of these counts.
  */
 import { defined } from '../../base/defined.js';
+import type { AgentRecord } from '../agents/agent-record.js';
 import { releaseRequestMask, maskOfRequest } from '../filters/exclusion-masks.js';
 import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
@@ -134,16 +135,35 @@ export function requestsOf(
 }
 
 /**
- * Subtracts granted tasks from the wanted tasks of the requests, as the engine has done in its copy. `tasks` has one
- * count for each request, starting at `at`. Returns the sum of the counts.
+ * Subtracts granted tasks from the wanted tasks of the requests, as the engine has done in its copy. `granted` has one
+ * count for each request, starting at `at`. Returns these counts.
  */
-export function countOffered(demand: readonly RequestRecord[], tasks: Float64Array, at: number): number {
-  let sum = 0;
-  for (let i = 0; i < demand.length; i++) {
-    demand[i]!.wanted -= tasks[at + i]!;
-    sum += tasks[at + i]!;
-  }
-  return sum;
+export function countOffered(demand: readonly RequestRecord[], granted: Float64Array, at: number): number[] {
+  return demand.map((request, index) => {
+    const tasks = granted[at + index]!;
+    request.wanted -= tasks;
+    return tasks;
+  });
+}
+
+/**
+ * Subtracts tasks from the amounts in `left`, request by request: as many as fit, up to a limit, unless the request
+ * excludes the agent. Returns the tasks by request.
+ */
+export function takeTasks(
+  demand: readonly RequestRecord[],
+  agent: AgentRecord | undefined,
+  left: Map<string, number>,
+  limitOf: (request: RequestRecord, index: number) => number,
+): number[] {
+  return demand.map((request, index) => {
+    const limit = limitOf(request, index);
+    if (limit <= 0 || (agent !== undefined && request.excludes?.(agent) === true)) return 0;
+
+    const tasks = countTasks(request, left, limit);
+    if (tasks > 0) for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
+    return tasks;
+  });
 }
 
 /** How many tasks of a request fit into these amounts, at most `limit`. */

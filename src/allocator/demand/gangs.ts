@@ -10,6 +10,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { isPlanned, sendDemand } from './demand.js';
 import { findPlaces } from './gang-places.js';
+import { noteOfferFor } from './new-offers.js';
 import { release } from '../offers/holdings.js';
 import type { Client, Gang, Offer } from '../model.js';
 import { byPriority } from './priorities.js';
@@ -142,7 +143,8 @@ export function completeGangs(state: AllocatorState): Offer[] {
 function offerGang(state: AllocatorState, gang: Gang): Offer[] {
   const { client, pieces } = gang;
   const common = { frameworkId: client.framework.id, role: client.role.name, gang: ++state.gangs.offered };
-  const offers = [...pieces].map(([agentId, { resources }]): Offer => {
+  const offers = [...pieces].map(([agentId, { resources, tasks }]): Offer => {
+    noteOfferFor(state, client, gang.request, { agentId, resources }, tasks);
     const unavailability = state.agents.get(agentId)!.maintenance?.unavailability ?? null;
     return { ...common, agentId, resources, unavailability };
   });

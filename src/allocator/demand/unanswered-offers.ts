@@ -2,37 +2,50 @@
  * Offers that a framework has not answered when it states a new demand. It may not have seen them, so it still counts
  * their tasks as waiting, and they must not be offered twice.
  */
-import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { countTasks, isPlanned } from './demand.js';
-import type { PlannedOffer, RequestRecord } from '../model.js';
+import { takeTasks } from './demand.js';
+import { inferLater } from './inferred-launches.js';
+import { type OfferedResources, offeredTasksOf } from './new-offers.js';
+import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
-/** The resources of an offer. */
-export interface OfferedResources {
-  readonly agentId: string;
-  readonly resources: Resources;
-  readonly planned?: PlannedOffer | undefined;
-}
-
-/** Subtracts the tasks that fit into the offers from the wanted tasks. A gang counts only if all its tasks fit. */
+/**
+ * Subtracts the tasks that fit into the offers from the wanted tasks, and returns them by offer and request. A gang
+ * counts only if all its tasks fit.
+ */
 export function countUnanswered(
   { agents }: AllocatorState,
   demand: readonly RequestRecord[],
   offers: readonly OfferedResources[],
-): void {
-  if (demand.length === 0) return;
-  for (const { agentId, resources, planned } of offers) {
+): number[][] {
+  if (demand.length === 0) return [];
+
+  const cuts = offers.map(({ agentId, resources, planned }) => {
     const agent = agents.get(agentId);
-    if (agent === undefined) continue;
-    const left = amountsFor(resources);
-    for (const request of demand) {
-      if (planned === undefined ? isPlanned(request) : planned.serial !== request.identity?.serial) continue;
-      const tasks = request.excludes?.(agent) === true ? 0 : countTasks(request, left, request.wanted);
-      if (tasks === 0) continue;
-      for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
-      request.wanted -= tasks;
-    }
-  }
-  for (const request of demand) if (request.gang === true && request.wanted > 0) request.wanted = request.count;
+    const tasks = takeTasks(demand, agent, amountsFor(resources), ({ identity, wanted }) => {
+      return agent !== undefined && identity?.serial === planned?.serial ? wanted : 0;
+    });
+    demand.forEach((request, index) => (request.wanted -= tasks[index]!));
+    return tasks;
+  });
+
+  demand.forEach((request, index) => {
+    if (request.gang !== true || request.wanted === 0) return;
+    request.wanted = request.count;
+    for (const tasks of cuts) tasks[index] = 0;
+  });
+  return cuts;
+}
+
+/** Records the result of `countUnanswered`, once the client has the new demand. */
+export function noteUnanswered(
+  state: AllocatorState,
+  client: Client,
+  offers: readonly OfferedResources[],
+  cuts: readonly number[][],
+): void {
+  cuts.forEach((tasks, at) => {
+    const { agentId, resources, planned } = offers[at]!;
+    inferLater(state, client, offeredTasksOf(state, client).add(agentId, { resources }, tasks, planned?.serial));
+  });
 }

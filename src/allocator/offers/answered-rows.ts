@@ -2,6 +2,7 @@
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import { taskAt } from '../checks/task-columns.js';
+import { addLaunch, countAnswer, type Launch } from '../demand/answered-offers.js';
 import type { Filters, LaunchedTasks } from '../model.js';
 import { notHeld } from './holdings.js';
 import { checkRow, isRow, type OfferColumns, type Rows } from './offer-rows.js';
@@ -22,6 +23,7 @@ export function answerRows(
     () => answers.addAll(),
     (rejection) => answers.errorOf(rejection),
   );
+  answers.countLaunches();
 }
 
 /**
@@ -33,8 +35,8 @@ class Answers {
   private readonly returnNumbers: Int32Array;
   /** The position of each row in the list. The map stays empty if the call answers all rows. */
   private readonly positions = new Map<number, number>();
-  /** The resources that the tasks leave unused, for each row that fails `isUsual`. */
-  private readonly rests = new Map<number, Resources>();
+  /** The tasks and the resources that they leave unused, for each row that fails `isUsual`. */
+  private readonly uses = new Map<number, { readonly launches: Launch[]; rest: Resources }>();
   /** For each use that was staged in the engine, the index of its task. Errors need it to name the task. */
   private readonly stagedTasks: number[] = [];
 
@@ -51,9 +53,21 @@ class Answers {
     for (let position = 0; position < this.returnNumbers.length; position++) this.addRowAt(position);
     for (let task = 0; task < this.tasks.resources.length; task++) this.addTask(task);
 
-    for (const [row, rest] of this.rests) {
+    for (const [row, { rest }] of this.uses) {
       const offer = this.offers.offer(row);
-      if (!this.returns.add(row, offer, true, offer.resources.minus(rest))) throw this.notHeld(row);
+      if (!this.returns.add(row, offer, false, offer.resources.minus(rest))) throw this.notHeld(row);
+    }
+  }
+
+  /** Corrects stated demand. REQUIRES: the batch has succeeded. */
+  countLaunches(): void {
+    const { state } = this.returns;
+    for (const [row, { launches, rest }] of this.uses) {
+      const offer = this.offers.offer(row);
+      const client = state.frameworks.get(offer.frameworkId)?.clients.get(offer.role);
+      const rests = [{ resources: rest, planned: offer.planned }];
+      if (client !== undefined)
+        countAnswer(state, client, { agentId: offer.agentId, offers: [offer], launches, rests });
     }
   }
 
@@ -64,7 +78,7 @@ class Answers {
   private addRowAt(position: number): void {
     const { offers, returns, rows } = this;
     const row = rows === null ? position : this.listedRow(rows, position);
-    if (!isUsual(returns, offers, row)) return void this.rests.set(row, offers.resources(row));
+    if (!isUsual(returns, offers, row)) return void this.uses.set(row, { launches: [], rest: offers.resources(row) });
 
     this.returnNumbers[position] = returns.count;
     if (!addRow(returns, offers, row)) throw this.notHeld(row);
@@ -80,7 +94,7 @@ class Answers {
   }
 
   private addTask(task: number): void {
-    const { rests, returns, tasks } = this;
+    const { returns, tasks, uses } = this;
     const row = tasks.rows[task]!;
     const position = this.rows === null && isRow(row, this.offers.count) ? row : this.positions.get(row);
     if (position === undefined) {
@@ -88,10 +102,11 @@ class Answers {
     }
 
     const resources = taskAt(tasks, task);
-    const rest = rests.size === 0 ? undefined : rests.get(row);
-    if (rest !== undefined) {
-      if (!rest.contains(resources)) throw this.misfit(task);
-      return void rests.set(row, rest.minus(resources));
+    const use = uses.size === 0 ? undefined : uses.get(row);
+    if (use !== undefined) {
+      if (!use.rest.contains(resources)) throw this.misfit(task);
+      use.rest = use.rest.minus(resources);
+      return addLaunch(use.launches, resources);
     }
 
     const value = returns.stage(resources);

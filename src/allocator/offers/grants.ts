@@ -1,6 +1,8 @@
 /** Turns the grants of a cycle into rows of offers; the engine has booked them already. */
 import { countOffered, sendDemand, setDeclined } from '../demand/demand.js';
 import { keepPiece, refreshGang } from '../demand/gangs.js';
+import { inferLater } from '../demand/inferred-launches.js';
+import { offeredTasksOf } from '../demand/new-offers.js';
 import { priorityOf } from '../demand/priorities.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import type { Client } from '../model.js';
@@ -35,11 +37,17 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
     scheduler.touchAgent(index);
     useRoom(client);
 
+    let tasks: number[] | null = null;
     if (client.demand !== null) {
-      const tasks = countOffered(client.demand, amounts, valueEnd(amounts, grants[at + GrantField.OFFSET]!) + 1);
+      tasks = countOffered(client.demand, amounts, valueEnd(amounts, grants[at + GrantField.OFFSET]!) + 1);
       if (client.hasDeclined) decliners.push(client);
       if (client.gang?.collects === true) {
-        keepPiece(client.gang, agents.ids[index]!, value.resources, tasks);
+        keepPiece(
+          client.gang,
+          agents.ids[index]!,
+          value.resources,
+          tasks.reduce((sum, one) => sum + one),
+        );
         continue;
       }
       if (client.demand.length > 1 || client.priority !== 0) {
@@ -49,11 +57,13 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
       }
     }
 
+    let merged: OfferedValue | null = null;
     if (mayHaveRow && hasRowSince(firstRow, index, agents.firstOffer[index]!, offers)) {
-      mergeOffer(state, index, client, value, offers, laterRows);
+      merged = mergeOffer(state, index, client, value, offers, laterRows);
     } else {
       agents.firstOffer[index] = offers.add(index, client, value);
     }
+    if (tasks !== null) noteCut(state, client, agents.ids[index]!, merged ?? value, tasks, merged !== null);
   }
 
   offers.nameAgents(firstRow, agents.ids);
@@ -75,7 +85,27 @@ function hasRowSince(firstRow: number, agent: number, row: number, offers: Offer
   return row >= firstRow && row < offers.count && offers.agents[row] === agent;
 }
 
-/** Adds a further grant of an agent. Its grants to the same client in one cycle merge into one offer. */
+/** Records the tasks for which a grant was cut. `isMerged`: `value` includes the client's last offer on the agent. */
+function noteCut(
+  state: AllocatorState,
+  client: Client,
+  agentId: string,
+  value: OfferedValue,
+  tasks: number[],
+  isMerged: boolean,
+): void {
+  const offered = offeredTasksOf(state, client);
+  if (!isMerged) return inferLater(state, client, offered.add(agentId, value, tasks));
+
+  const offer = offered.on(agentId).at(-1)!;
+  offer.value = value;
+  tasks.forEach((count, index) => (offer.tasks[index]! += count));
+}
+
+/**
+ * Adds a further grant of an agent. Its grants to the same client in one cycle merge into one offer. Returns the value
+ * of that offer, or null if the grant is a new offer.
+ */
 function mergeOffer(
   { agents: { firstOffer } }: AllocatorState,
   index: number,
@@ -83,11 +113,13 @@ function mergeOffer(
   value: OfferedValue,
   offers: OfferColumns,
   laterRows: RowsByAgent,
-): void {
+): OfferedValue | null {
   const later = laterRows.get(index) ?? [];
   const own = [firstOffer[index]!, ...later].find((row) => offers.clients[row] === client);
-  if (own === undefined) laterRows.set(index, [...later, offers.add(index, client, value)]);
-  else offers.values[own] = OfferedValue.of(offers.resources(own).plus(value.resources));
+  if (own !== undefined) return (offers.values[own] = OfferedValue.of(offers.resources(own).plus(value.resources)));
+
+  laterRows.set(index, [...later, offers.add(index, client, value)]);
+  return null;
 }
 
 function describeMaintenance({ agents }: AllocatorState, offers: OfferColumns, firstRow: number): void {

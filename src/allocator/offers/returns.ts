@@ -6,7 +6,7 @@
  * cannot fail may instead be deferred; the allocator runs `settle` before any other access to its state.
  */
 import { Resources } from '../../resources/resources.js';
-import { wantAgain } from '../demand/demand-changes.js';
+import { countReturn } from '../demand/answered-offers.js';
 import { grown } from '../engine/grown.js';
 import { ReleaseVerdict } from '../engine/opcodes.js';
 import type { Client, Filters, FrameworkRecord, PlannedOffer, ReturnedOffer } from '../model.js';
@@ -249,7 +249,7 @@ export class Returns {
 
   private follow({ client, agentId, resources, isUnused, planned }: FollowUp): void {
     const { state } = this;
-    if (isUnused) wantAgain(state, client, agentId, resources, planned);
+    if (isUnused) countReturn(state, client, agentId, { resources, planned });
 
     if (client.framework.roles.has(client.role.name)) {
       if (this.deadlineMs > 0 && state.agents.has(agentId)) state.scheduler.touchClient(client);

@@ -2,8 +2,10 @@
  * Calls with which a master steers the flow of offers (docs/internals/offer-flow.md); not part of the library's
  * interface. They do not check their arguments.
  */
+import { defined } from '../../base/defined.js';
 import type { Resources } from '../../resources/resources.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
+import { type Answer, countAnswer } from '../demand/answered-offers.js';
 import { AgentSet } from '../engine/agent-set.js';
 import type { Verdict } from '../engine/explaining-visit.js';
 import { type Asked, explainingEngine, nameVerdicts } from '../explain/explain.js';
@@ -17,6 +19,8 @@ import { filterDeadlineMs } from './allocated-resources.js';
 import { partsToKeepUp, withoutLeftovers } from './fair-shares.js';
 import { GpuAgents } from './gpu-agents.js';
 import { ReservedAgents } from './reserved-agents.js';
+import { recoverResources } from './returned-offers.js';
+import type { Returns } from './returns.js';
 import type { Steer } from './steered-cycle.js';
 import { hasQueued, isUnmet, wishesOf } from './wishes.js';
 
@@ -33,7 +37,10 @@ export class SteeringCalls {
   private readonly named = new AgentSet();
   private nothing = new Float64Array(0);
 
-  constructor(private readonly currentState: () => AllocatorState) {}
+  constructor(
+    private readonly currentState: () => AllocatorState,
+    private readonly returns: Returns,
+  ) {}
 
   get intervalMs(): number {
     return this.currentState().settings.allocationIntervalMs;
@@ -101,6 +108,28 @@ export class SteeringCalls {
 
   partOfCpus(cpusMilli: number): number {
     return cpusMilli === 0 ? 0 : cpusMilli / (this.currentState().totals.amounts().get('cpus') ?? Infinity);
+  }
+
+  /** Promises that every offer for stated demand is returned whole, or passed to `answer`. */
+  reportLaunches(): void {
+    this.currentState().reportsLaunches = true;
+  }
+
+  /** Recovers the rests of accepted offers, and corrects stated demand by the launches. */
+  answer(frameworkId: string, role: string, answer: Answer, filters: Filters): void {
+    const state = this.currentState();
+    const { agentId, rests } = answer;
+    for (const { resources, planned } of rests) {
+      recoverResources(
+        this.returns,
+        { frameworkId, role, agentId, resources, ...defined({ planned }) },
+        filters,
+        false,
+      );
+    }
+
+    const client = frameworkOf(state, frameworkId).clients.get(role);
+    if (client !== undefined) countAnswer(state, client, answer);
   }
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */

@@ -7,6 +7,7 @@ import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import { attributeValue } from '../filters/exclusion-masks.js';
 import { countTasks, requestAt, sendDemand } from '../demand/demand.js';
+import { countOfferFor } from '../demand/new-offers.js';
 import { refreshGang, stopGang } from '../demand/gangs.js';
 import { trackUsed } from '../offers/holdings.js';
 import type { Client, Offer, PlannedOffer, Used } from '../model.js';
@@ -273,13 +274,13 @@ export class PreemptionCalls {
     const planned = identity && { serial: identity.serial, durationMs, endMs, ...named };
     const offers = result.offers.map(({ tasks, ...offer }): Offer => {
       if (isQueued(request)) noteServed(state, request, offer, Math.min(tasks, request.wanted));
+      else countOfferFor(state, client, request, { ...offer, planned }, tasks);
       this.hold(name, offer.agentId, offer.resources);
       if (planned === undefined) return offer;
       const amounts = plannedAmounts(offer.resources);
       addEnd(state.scheduler, state.agents.get(offer.agentId)!, { client, endMs, isEstimate: false, amounts });
       return { ...offer, planned };
     });
-    if (!isQueued(request)) request.wanted -= result.tasks;
     refreshGang(state, client);
     sendDemand(state, client);
     triggerAll(state);

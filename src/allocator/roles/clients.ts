@@ -27,6 +27,7 @@ export function trackClient(state: AllocatorState, framework: FrameworkRecord, r
     room: -1,
     overdraft: 0,
     demand: null,
+    offered: null,
     hasDeclined: false,
     gang: null,
     priority: 0,

@@ -29,7 +29,8 @@ import { ensureKinds } from '../program/rebuild.js';
 import { sendClient } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
-import { countUnanswered, type OfferedResources } from '../demand/unanswered-offers.js';
+import type { OfferedResources } from '../demand/new-offers.js';
+import { countUnanswered, noteUnanswered } from '../demand/unanswered-offers.js';
 
 /** A checked and compiled update. */
 interface CheckedUpdate {
@@ -265,9 +266,10 @@ export function setDemand(
   const demand = requests === null ? null : checkDemand('requests', requests, compile);
   const client = framework.clients.get(role)!;
   assignIdentities(state, client, demand ?? []);
-  countUnanswered(state, demand ?? [], unanswered);
+  const cuts = countUnanswered(state, demand ?? [], unanswered);
   if (client.demand === null && demand !== null) state.filters.dropKind(client, 'held');
   replaceDemand(state, client, demand);
+  noteUnanswered(state, client, unanswered, cuts);
   if (framework.active) triggerAll(state);
 }
 

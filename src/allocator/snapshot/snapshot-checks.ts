@@ -119,9 +119,32 @@ const checkDemandState: Check = (field, value) => {
   if (wanted > count) throw invalid(`${field}.wanted`, wanted, 'it is more than the count', 'take a new snapshot');
 };
 
+/** The tasks of an offer can be negative, if more came back than it was cut for. */
+const checkInteger: Check = (field, value) => {
+  if (!Number.isSafeInteger(value)) throw invalid(field, value, 'it is not an integer', 'take a new snapshot');
+};
+
+const checkOffered = objectOf({
+  launched: listOf(checkCount),
+  surplus: listOf(checkCount),
+  isReported: checkFlag,
+  answered: checkCount,
+  offers: listOf(
+    objectOf({
+      agentId: checkIdOf,
+      resources: checkPresent,
+      tasks: listOf(checkInteger),
+      planned: orNull(checkPositive),
+      isUninferred: checkFlag,
+      isRestDue: checkFlag,
+    }),
+  ),
+});
+
 const checkFramework: Check = (field, value) => {
   checkFrameworkFields(field, value);
   checkFields(field, value, { demand: recordOf(listOf(checkDemandState)), declined: listOf(checkText) }, []);
+  checkFields(field, value, { offered: recordOf(checkOffered) }, []);
 };
 
 const checkFilter = objectOf({
@@ -288,8 +311,8 @@ function checkReferences({ agents, frameworks, filters, windows, pendingAgents }
     }
     for (const { frameworkId } of unclaimed) named.push([`unclaimed on ${id}`, frameworkId, !byId.has(frameworkId)]);
   }
-  for (const { id, roles, clients, demand, declined = [] } of frameworks) {
-    for (const role of [...Object.keys(demand ?? {}), ...declined])
+  for (const { id, roles, clients, demand, offered, declined = [] } of frameworks) {
+    for (const role of [...Object.keys({ ...demand, ...offered }), ...declined])
       named.push([`demand of ${id}`, role, roles.includes(role)]);
     for (const role of clients) {
       const isClient = roles.includes(role) || holders.has(JSON.stringify([id, role]));

@@ -50,6 +50,24 @@ export interface RequestSnapshot {
   wanted: number;
 }
 
+/** The fields of `OfferedTasks`. The counts are by request. */
+export interface OfferedSnapshot {
+  launched: number[];
+  surplus: number[];
+  isReported: boolean;
+  /** How many of the offers are not newer than the latest one of which something came back. */
+  answered: number;
+  /** Oldest first. */
+  offers: {
+    agentId: string;
+    resources: Json;
+    tasks: number[];
+    planned: number | null;
+    isUninferred: boolean;
+    isRestDue: boolean;
+  }[];
+}
+
 export interface FrameworkSnapshot {
   id: string;
   active: boolean;
@@ -62,6 +80,8 @@ export interface FrameworkSnapshot {
   constraints: Json;
   /** The stated requests by role. Absent if the framework states no demand, and in snapshots of earlier versions. */
   demand?: Record<string, RequestSnapshot[]>;
+  /** What became of the stated tasks, by role. Absent until one is offered, and in snapshots of earlier versions. */
+  offered?: Record<string, OfferedSnapshot>;
   /** The roles in which it has declined an offer for its demand, and has got none since. */
   declined?: string[];
   inverseFilters: Record<string, { deadlineMs: number; generation: number }[]>;

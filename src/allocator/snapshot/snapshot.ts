@@ -19,6 +19,7 @@ import { setDeclined, stateOf } from '../demand/demand.js';
 import { customSorterNames, SORTER_OPTIONS } from '../roles/custom-sorter.js';
 import { addFramework } from '../roles/frameworks.js';
 import { restoreGangs, takeGangs } from './gang-snapshot.js';
+import { restoreOffered, takeOffered } from './offered-snapshot.js';
 import { hold, noteUnclaimed } from '../offers/holdings.js';
 import type { AgentOptions, FrameworkRecord, RequestRecord, Used } from '../model.js';
 import { updateQuota, updateWeights } from '../roles/quota.js';
@@ -127,6 +128,9 @@ function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
   const demand = [...framework.clients.values()].flatMap(({ role, demand: requests }) => {
     return requests === null ? [] : [[role.name, requests.map(requestSnapshot)] as const];
   });
+  const offered = [...framework.clients.values()].flatMap((client) => {
+    return client.offered === null ? [] : [[client.role.name, takeOffered(client.offered)] as const];
+  });
   const minimums = [...framework.minimums].map(([role, sets]) => [role, sets.map((set) => quantitiesToRecord(set))]);
   return {
     id: framework.id,
@@ -138,6 +142,7 @@ function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
     minimums: Object.fromEntries(minimums) as Record<string, Amounts[]>,
     constraints: framework.constraintsSource,
     ...(demand.length === 0 ? {} : { demand: Object.fromEntries(demand) }),
+    ...(offered.length === 0 ? {} : { offered: Object.fromEntries(offered) }),
     ...(declined.length === 0 ? {} : { declined }),
     inverseFilters: Object.fromEntries(framework.inverseFilters),
   };
@@ -281,6 +286,9 @@ function restoreFramework(state: AllocatorState, from: FrameworkSnapshot): void 
   const framework = state.frameworks.get(from.id)!;
   for (const role of from.clients) trackClient(state, framework, role);
   for (const [role, requests] of Object.entries(from.demand ?? {})) restoreDemand(state, framework, role, requests);
+  for (const [role, offered] of Object.entries(from.offered ?? {})) {
+    restoreOffered(state, framework.clients.get(role)!, offered);
+  }
   for (const role of from.declined ?? []) setDeclined(state, framework.clients.get(role)!, true);
   for (const [id, list] of Object.entries(from.inverseFilters)) framework.inverseFilters.set(id, unshared([...list]));
 }

@@ -31,6 +31,7 @@ function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): Allo
 export function createMaster(config: MasterConfig): MasterState {
   const settings = settingsOf(config);
   const allocator = new HierarchicalAllocator(allocatorOptionsOf(settings));
+  allocator.steering.reportLaunches();
   allocator.run(settings.startMs);
   const batches = new AllocatorBatches(allocator);
   const fields: Omit<MasterState, 'allocator'> = {

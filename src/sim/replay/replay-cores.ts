@@ -18,8 +18,11 @@ import { type Follower, followJournal } from './older/follower.js';
 /** The first version of journals that were written with today's scheduler and order of agents. */
 const RULES_SINCE_VERSION = 6;
 
-/** The same for today's flow of offers, and the division of agents among stated demands. */
-const FLOW_SINCE_VERSION = 9;
+/** The same for optimistic offers. */
+const OPTIMISTIC_SINCE_VERSION = 9;
+
+/** The same for all of today's rules for offers. Older journals need a follower. */
+const OFFERS_SINCE_VERSION = 10;
 
 /** The same for today's use of silent agents, and of those with a nearly full disk. */
 const CONDITIONS_SINCE_VERSION = 9;
@@ -87,7 +90,7 @@ function masterOf({ config, version }: JournalHeader, engine: ReplayEngine): Mas
   const adaptiveOffers = version >= RULES_SINCE_VERSION;
   return createMaster({
     adaptiveOffers,
-    optimisticOffers: version >= FLOW_SINCE_VERSION,
+    optimisticOffers: version >= OPTIMISTIC_SINCE_VERSION,
     agentConditions: version >= CONDITIONS_SINCE_VERSION,
     ...recorded,
     allocator: { ...recorded.allocator, ...order, ...sortersFor(recorded, engine), engine },
@@ -103,7 +106,7 @@ export function masterTarget(reader: JournalReader<MasterEvent>, engine: ReplayE
   const create = (): MasterState => masterOf(reader.header, engine);
   const state = create();
   const target = { core: { reduce: reduceMaster }, state, snapshot: snapshotMaster, follower: null };
-  if (reader.header.version >= FLOW_SINCE_VERSION) return target;
+  if (reader.header.version >= OFFERS_SINCE_VERSION) return target;
 
   const follower = followJournal(state, () => eventsOf(reader), create);
   return { ...target, core: { reduce: (_, event, effects) => follower.reduce(event, effects) }, follower };

@@ -82,6 +82,12 @@ function linesOf(offers: OfferRows): string[] {
   return rowsOf(offers).map((row) => JSON.stringify(offers.offer(row)));
 }
 
+/** The snapshot without the record of offered and launched tasks: single calls report no launches. */
+function withoutLaunches({ allocator }: Cluster) {
+  const snapshot = allocator.snapshot();
+  return { ...snapshot, frameworks: snapshot.frameworks.map(({ offered: _offered, ...rest }) => rest) };
+}
+
 function playBothWays(engine: EngineFactory, seed: number): Task[] {
   const [single, batch] = [mixedCluster(engine, seed), mixedCluster(engine, seed)];
   let draws = 0;
@@ -114,7 +120,7 @@ function playBothWays(engine: EngineFactory, seed: number): Task[] {
     batch.allocator.releaseTasks(columnsOf(ended));
     for (const task of ended)
       single.allocator.recoverResources(task.frameworkId, task.agentId, task.role, resourcesOf(task));
-    assert.deepEqual(batch.allocator.snapshot(), single.allocator.snapshot(), `seed ${seed}, round ${round}`);
+    assert.deepEqual(withoutLaunches(batch), withoutLaunches(single), `seed ${seed}, round ${round}`);
   }
   return launched;
 }

@@ -4,6 +4,7 @@
  */
 import type { Resources } from '../../../resources/resources.js';
 import { isPlanned, sendDemand } from '../../demand/demand.js';
+import { countOfferFor } from '../../demand/new-offers.js';
 import { refreshGang } from '../../demand/gangs.js';
 import { updatePriority } from '../../demand/priorities.js';
 import type { Client, Offer, PlannedOffer } from '../../model.js';
@@ -111,7 +112,7 @@ export class Starts {
       const offer = offerOf(entry, host, resources, endMs);
       this.offers.push(gang === undefined ? offer : { ...offer, gang });
       if (isQueued(record)) noteServed(state, record, offer, tasks);
-      else record.wanted -= tasks;
+      else countOfferFor(state, client, record, offer, tasks);
       record.identity!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
     });
   }

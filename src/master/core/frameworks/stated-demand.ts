@@ -80,5 +80,6 @@ export function stateDemand(
     // offers, so that it does not offer resources for the same tasks twice.
     const unanswered = offers.filter((offer) => offer.role === role);
     if (ofRole !== null || wasStated) allocator.setDemand(framework.id, role, ofRole, unanswered);
+    for (const accept of framework.offerState.accepts) if (accept.offer.role === role) accept.isRestated = true;
   }
 }

@@ -20,7 +20,7 @@ import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
 import { noteResponse } from '../optimistic/exclusivity.js';
 import { warn } from '../send.js';
-import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
+import { limitOf, reportEnds, splitUnused, withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
 import { validateOperationForm, validateOperationId } from '../validation/index.js';
@@ -108,6 +108,8 @@ export function newAcceptance(state: MasterState, offers: readonly Offer[], offe
     framework,
     agent,
     role,
+    offers,
+    launches: framework.demandRoles.has(role) ? [] : null,
     offered,
     remaining: offered,
     shared: offered.sharedOnly(),
@@ -179,10 +181,20 @@ export function recoverRemaining(state: MasterState, acceptance: Acceptance, ask
     declined = left.minus(converted);
     if (!converted.isEmpty) allocator.recoverResources(framework.id, agent.id, role, converted);
   }
-  if (acceptance.planned.length > 0) declined = returnPlanned(state, acceptance, declined, filters);
-  if (!declined.isEmpty) allocator.recoverResources(framework.id, agent.id, role, declined, filters);
+  if (framework.demandRoles.has(role) || acceptance.planned.length > 0)
+    reportAnswer(state, acceptance, declined, filters);
+  else if (!declined.isEmpty) allocator.recoverResources(framework.id, agent.id, role, declined, filters);
   if (acceptance.limited.length > 0) reportEnds(state, acceptance);
 
   state.optimistic.mayExceedQuota = true;
   if (agent.optimisticOffers.size > 0) state.optimistic.changedAgents.add(agent);
+}
+
+/** Gives the unused resources back, and reports the launches, by which the allocator corrects stated demand. */
+function reportAnswer(state: MasterState, acceptance: Acceptance, declined: Resources, filters: Filters): void {
+  const { framework, agent, role, launches } = acceptance;
+  const offers = acceptance.offers.filter(({ isOptimistic }) => !isOptimistic);
+  const rests = splitUnused(state, acceptance, declined);
+  const answer = { agentId: agent.id, offers, launches: launches ?? [], rests };
+  state.allocator.steering.answer(framework.id, role, answer, filters);
 }

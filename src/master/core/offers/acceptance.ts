@@ -1,4 +1,5 @@
 /** The state of one ACCEPT while its operations are performed. */
+import type { Launch } from '../../../allocator/demand/answered-offers.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { Conversion } from '../../../resources/operations.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -9,6 +10,10 @@ export interface Acceptance {
   readonly framework: Framework;
   readonly agent: Agent;
   readonly role: string;
+  /** The accepted offers. */
+  readonly offers: readonly Offer[];
+  /** The launched tasks, if they count against a stated demand. */
+  launches: Launch[] | null;
   offered: Resources;
   /** What is left of the offers for the next operation. It reflects any RESERVE or CREATE earlier in the same call. */
   remaining: Resources;

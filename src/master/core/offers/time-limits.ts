@@ -5,7 +5,8 @@
  * If a request has a duration, its tasks get that as `max_completion_time`. A backfilled task, which runs on resources
  * kept for a waiting request, must also end before that request is due to start.
  */
-import type { Filters, HeldResources } from '../../../allocator/model.js';
+import type { OfferPart } from '../../../allocator/demand/answered-offers.js';
+import type { HeldResources } from '../../../allocator/model.js';
 import { requestOfTask } from '../../../allocator/scheduler/requests/records.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
@@ -48,25 +49,21 @@ export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): 
 }
 
 /**
- * After an ACCEPT, gives the allocator back the part of `unused` that came from the scheduler's offers (`planned`:
- * those for jobs, or for requests with a duration). The result is the rest of `unused`, which came from other offers.
+ * After an ACCEPT, divides `unused` into the parts that came from each of the scheduler's offers (`planned`: those for
+ * jobs, or for requests with a duration), and the rest. What was used of the former gets their latest end.
  */
-export function returnPlanned(
-  { allocator }: MasterState,
-  { planned }: Acceptance,
-  unused: Resources,
-  filters: Filters,
-): Resources {
+export function splitUnused({ allocator }: MasterState, { planned }: Acceptance, unused: Resources): OfferPart[] {
   const lastMs = lastEndOf(planned);
+  const parts: OfferPart[] = [];
   let rest = unused;
   for (const offer of [...planned].reverse()) {
     const used = offer.resources.minus(rest);
     const resources = offer.resources.minus(used);
     rest = rest.minus(resources);
-    if (!resources.isEmpty) allocator.recoverOffers([{ ...offer, resources }], filters);
+    if (!resources.isEmpty) parts.push({ resources, planned: offer.planned });
     if (offer.planned!.endMs < lastMs) allocator.moveEnd({ ...offer, resources: used }, offer.planned!.endMs, lastMs);
   }
-  return rest;
+  return rest.isEmpty ? parts : [...parts, { resources: rest }];
 }
 
 function lastEndOf(planned: readonly Offer[]): number {

@@ -164,7 +164,7 @@ function reclaimOwn(state: MasterState, offer: Offer, needed: Resources, effects
 
 function performFit(
   state: MasterState,
-  { call, offer }: WaitingAccept<Offer>,
+  { call, offer, isRestated }: WaitingAccept<Offer>,
   fit: Fit,
   effects: MasterEffect[],
 ): void {
@@ -180,7 +180,9 @@ function performFit(
   const rest = intersection(declined, availableOn(state, agent).minus(needed));
   const available = needed.plus(rest);
   allocator.preemption.hold(offer, agent.id, available);
-  performAccept(state, newAcceptance(state, [offer], available), offer, { ...call, operations }, effects);
+  const acceptance = newAcceptance(state, [offer], available);
+  if (isRestated === true) acceptance.launches = null;
+  performAccept(state, acceptance, offer, { ...call, operations }, effects);
 
   // `performAccept` saw only `available`, so its filter misses the declined resources that have gone to others.
   if (rest.contains(declined)) return;

@@ -42,6 +42,8 @@ export interface WaitingAccept<Offer> {
   /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
   readonly offer: Offer;
   readonly untilMs: number;
+  /** Whether the framework has stated a demand since, in which the tasks of this call no longer wait. */
+  isRestated?: true;
   /** Later calls of the framework that must be handled after this ACCEPT. */
   readonly laterCalls: SchedulerCall[];
 }

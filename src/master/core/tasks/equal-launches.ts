@@ -85,6 +85,7 @@ export function launchEqual(
   framework.counters.live.TASK_STAGING += count;
   framework.counters.operations.LAUNCH += count;
   countUse(state, like, count);
+  if (acceptance.launches !== null) acceptance.launches.at(-1)!.count += count;
   acceptance.remaining = acceptance.remaining.minus(at === end ? all : multiplied(like.resources, count)!);
   return at;
 }

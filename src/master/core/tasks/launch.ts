@@ -3,6 +3,7 @@
  * differ only in their ids. Such tasks share the objects for their resources and executor, so that the cached encodings
  * of those objects are reused.
  */
+import { addLaunch } from '../../../allocator/demand/answered-offers.js';
 import { withFields } from '../../../base/with-fields.js';
 import type { ContainerInfo } from '../../../protocol/messages/container.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
@@ -91,7 +92,7 @@ function launchOne(
   const placement = { framework, agent, executorId, role, resources, user: userOf(framework, task) };
   const record = addTask(state, task, placement, 'TASK_STAGING');
   taskAdded(state, record);
-  consume(acceptance, consumed);
+  consume(acceptance, consumed, isNew ? undefined : executor);
   framework.counters.operations.LAUNCH++;
   const run = runTask(acceptance, task, executor, resources, isNew || task.executor === undefined);
   const message = withDefaultUser(state, acceptance, run, containerOf(task));
@@ -160,7 +161,7 @@ export function launchGroup(
     taskAdded(state, addTask(state, task, placement, 'TASK_STAGING'));
     return { ...task, executor: allocatedExecutor(executor), resources: resourcesToMessages(resources, role) };
   });
-  consume(acceptance, consumed);
+  consume(acceptance, consumed, known);
   framework.counters.operations.LAUNCH_GROUP++;
   const message = {
     type: 'RUN_TASK_GROUP',
@@ -183,9 +184,11 @@ function availableIn({ remaining, shared }: Acceptance): Resources {
 
 /**
  * Subtracts a task's resources from the accepted offers. Shared volumes are reference-counted: if three tasks use a
- * volume that was offered once, two more references are added to the framework's allocation.
+ * volume that was offered once, two more references are added to the framework's allocation. `running` is the task's
+ * executor, unless the task starts it.
  */
-function consume(acceptance: Acceptance, consumed: Resources): void {
+function consume(acceptance: Acceptance, consumed: Resources, running: Executor | undefined): void {
+  if (acceptance.launches !== null) addLaunch(acceptance.launches, consumed, running?.resources);
   if (!acceptance.shared.isEmpty) {
     const additional = consumed.sharedOnly().minus(acceptance.remaining.sharedOnly());
     if (!additional.isEmpty) acceptance.conversions.push({ consumed: Resources.EMPTY, converted: additional });

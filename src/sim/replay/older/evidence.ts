@@ -26,6 +26,8 @@ export interface Evidence {
   readonly agents: Map<number, AgentId | null>;
   /** Whether a rehearsal can add to this: there are unconfirmed tasks, or operations other than launches. */
   isOpen: boolean;
+  /** The first call whose race the replay must not decide itself (races.ts). A rehearsal finds it. */
+  firstOtherRace: number;
 }
 
 interface Launch {
@@ -50,7 +52,12 @@ function keyOf(agentId: AgentId, frameworkId: FrameworkId, taskId: TaskId): stri
 }
 
 class EvidenceReader {
-  private readonly evidence: Evidence = { unreported: new Map(), agents: new Map(), isOpen: false };
+  private readonly evidence: Evidence = {
+    unreported: new Map(),
+    agents: new Map(),
+    isOpen: false,
+    firstOtherRace: Infinity,
+  };
   /** Launches and operations that await their first report. */
   private readonly launches = new Map<string, Launch>();
   private readonly operations = new Map<string, number>();

@@ -4,12 +4,14 @@
  * call the result that the evidence shows (docs/tools/journals.md).
  */
 import type { MasterEffect, MasterEvent } from '../../../master/core/events.js';
+import { EXCLUSIVE_MS } from '../../../master/core/flow/constants.js';
 import { tasksOf } from '../../../master/core/offers/accept.js';
+import { findOffer, openOffersOf } from '../../../master/core/offers/offer-table.js';
 import { discardOffer } from '../../../master/core/offers/offers.js';
 import { OPERATOR_RESOURCE_CALLS, operationOf, type ResourceCall } from '../../../master/core/operators/resources.js';
 import { reduceMaster } from '../../../master/core/reduce.js';
 import { info, warn } from '../../../master/core/send.js';
-import type { Agent, Framework, MasterState, Task } from '../../../master/core/state.js';
+import type { Agent, Framework, InverseOffer, MasterState, Offer, Task } from '../../../master/core/state.js';
 import { upgradeOperation } from '../../../master/core/validation/index.js';
 import { validateResourceList } from '../../../master/core/validation/resources.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -17,16 +19,23 @@ import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
+import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import { type Evidence, readEvidence } from './evidence.js';
 import { combine, conversionsIn, neededOn, unusedOn } from './needs.js';
+import { type Race, Races } from './races.js';
 import { withOwnWrite } from './registry-writes.js';
-import { rejectTasks } from './rejected-tasks.js';
+import { rejectTasks, withTasks } from './rejected-tasks.js';
 import { areOffered, makeOffers, namedRole } from './stand-in-offers.js';
 import { UnplacedCalls } from './unplaced-calls.js';
 
 type Received = Extract<MasterEvent, { type: 'MessageReceived' }>;
 type Accept = MessageOf<'ACCEPT'>;
+
+interface Postponed {
+  readonly number: number;
+  readonly event: Received;
+}
 
 export class Follower {
   /** The first event that shows other decisions than those of this version; null: none so far. */
@@ -44,6 +53,11 @@ export class Follower {
   readonly unplaced: UnplacedCalls;
   /** Launched tasks that no agent has reported, with their calls. */
   private readonly unconfirmed = new WeakMap<Task, number>();
+  private readonly races: Races;
+  /** Recorded calls whose tasks get their resources only later. */
+  private readonly postponed: Postponed[] = [];
+  private events = 0;
+  /** The number of the event that is being followed. */
   private number = 0;
   private effects: MasterEffect[] = [];
 
@@ -54,19 +68,66 @@ export class Follower {
     private readonly trustsOffers = false,
   ) {
     this.unplaced = new UnplacedCalls(state, evidence);
+    this.races = new Races(state, evidence);
   }
 
   reduce(event: MasterEvent, effects: MasterEffect[]): void {
-    const { state } = this;
-    this.number++;
+    this.number = ++this.events;
     this.effects = effects;
-    if (state.hasExited) return;
+    if (this.state.hasExited) return;
 
+    this.follow(event);
+    for (const race of this.races.takeEnded()) this.countRace(race);
+    if (this.postponed.length > 0) this.retryPostponed();
+  }
+
+  private postpone(event: Received): void {
+    this.noteDifference();
+    this.postponed.push({ number: this.number, event });
+  }
+
+  private retryPostponed(): void {
+    for (const { number, event } of this.postponed.splice(0)) {
+      this.number = number;
+      this.follow(event);
+    }
+  }
+
+  /** Whether a recorded call must have waited for a race, during which other tasks have ended and left it their room. */
+  private lacksRoom(framework: Framework, { message, at }: Received): boolean {
+    const { state } = this;
+    if (message.type !== 'ACCEPT' || !state.optimistic.isOn || state.nowMs >= at + EXCLUSIVE_MS) return false;
+
+    const unreported = this.evidence.unreported.get(this.number);
+    const operations = (message.operations ?? []).map(upgradeOperation);
+    const agent = state.agents.get(operations.flatMap(tasksOf)[0]?.agentId as AgentId);
+    if (agent === undefined) return false;
+
+    const reported = operations.flatMap((one) => withTasks(one, ({ taskId }) => unreported?.has(taskId) !== true));
+    const needed = neededOn(agent, framework, reported).scalarQuantities();
+    if (containsQuantities(unusedOn(agent).scalarQuantities(), needed)) return false;
+
+    // An unconfirmed task has the room by mistake.
+    return ![...agent.tasks].some((task) => this.unconfirmed.has(task));
+  }
+
+  private follow(event: MasterEvent): void {
+    const { state, effects } = this;
     state.nowMs = Math.max(state.nowMs, event.at);
     const owner = event.type === 'MessageReceived' ? state.links.get(event.link)?.owner : undefined;
     if (event.type === 'MessageReceived' && owner?.type === 'framework') {
-      reduceMaster(state, { ...event, message: this.translate(owner.framework, event.message) }, effects);
-      if (event.message.type === 'ACCEPT') this.checkLaunches(owner.framework, event.message);
+      if (this.entersRace(owner.framework, event.message)) return reduceMaster(state, event, effects);
+      if (this.lacksRoom(owner.framework, event)) return this.postpone(event);
+
+      reduceMaster(
+        state,
+        { ...event, at: state.nowMs, message: this.translate(owner.framework, event.message) },
+        effects,
+      );
+      if (event.message.type !== 'ACCEPT') return;
+
+      const taskIds = (event.message.operations ?? []).flatMap(tasksOf).map(({ taskId }) => taskId);
+      this.checkLaunches({ number: this.number, framework: owner.framework, taskIds });
       return;
     }
 
@@ -75,10 +136,25 @@ export class Follower {
     reduceMaster(state, withOwnWrite(state, event), effects);
   }
 
+  private entersRace(framework: Framework, call: Received['message']): boolean {
+    if (call.type !== 'ACCEPT' || this.firstDifference !== null) return false;
+
+    // Only tasks show the agent of a call.
+    const isPlaced = this.trustsOffers || (call.operations ?? []).every((one) => conversionsIn(one).length === 0);
+    return isPlaced && this.races.enter(this.number, framework, call);
+  }
+
+  private countRace(race: Race): void {
+    const started = race.taskIds.filter((id) => race.framework.tasks.has(id)).length;
+    this.tasks.matched += started;
+    this.checkLaunches(race);
+  }
+
   private noteDifference(task?: TaskInfo): void {
     if (this.firstDifference !== null) return;
 
     this.firstDifference = this.number;
+    this.races.distrustWaiting();
     const text = 'this version would have decided differently; from here on, the replay follows the journal';
     warn(this.effects, text, task === undefined ? undefined : { task: task.taskId });
   }
@@ -87,7 +163,7 @@ export class Follower {
   private excuseSilence(timer: string): void {
     const [kind, id] = timer.split('/');
     const framework = kind === 'silence' ? this.state.frameworks.get(id as FrameworkId) : undefined;
-    for (const offer of [...(framework?.offers ?? [])]) discardOffer(this.state, offer);
+    for (const offer of framework === undefined ? [] : openOffersOf(framework)) discardOffer(this.state, offer);
   }
 
   /** Operators and reregistering agents name an agent together with its reservations and volumes. */
@@ -115,26 +191,30 @@ export class Follower {
     if (call.type === 'DECLINE') return this.decline(framework, call);
     if (call.type !== 'ACCEPT_INVERSE_OFFERS' && call.type !== 'DECLINE_INVERSE_OFFERS') return call;
 
-    const inverseOfferIds = this.answered(call.inverseOfferIds, framework.inverseOffers, this.state.inverseOffers);
+    const find = (id: OfferId): InverseOffer | undefined => this.state.inverseOffers.get(id);
+    const inverseOfferIds = this.answered(call.inverseOfferIds, framework, find, [framework.inverseOffers]);
     return inverseOfferIds.length === 0 ? call : { ...call, inverseOfferIds };
   }
 
-  /** Once the ids differ, a response is for as many of the oldest offers. `own` is the framework's part of `all`. */
-  private answered<T extends { readonly id: OfferId }>(
+  /** Once the ids differ, a response is for as many of the oldest offers. `own` has those of the framework. */
+  private answered(
     ids: readonly OfferId[],
-    own: ReadonlySet<T>,
-    all: ReadonlyMap<OfferId, T>,
+    framework: Framework,
+    find: (id: OfferId) => Offer | InverseOffer | undefined,
+    own: readonly ReadonlySet<Offer | InverseOffer>[],
   ): OfferId[] {
-    const open = ids.filter((id) => own.has(all.get(id)!));
+    const open = ids.filter((id) => find(id)?.framework === framework);
     if (open.length === ids.length) return open;
 
     // A response may have crossed a rescind; the offer then is one that the replay has made and removed, too.
-    const removed = ids.filter((id) => !all.has(id) && Number(/\d+$/.exec(id)?.[0] ?? 0) < this.state.nextOffer);
+    const removed = ids.filter(
+      (id) => find(id) === undefined && Number(/\d+$/.exec(id)?.[0] ?? 0) < this.state.nextOffer,
+    );
     if (open.length + removed.length < ids.length) this.noteDifference();
     if (this.firstDifference === null) return open;
 
     const oldest: OfferId[] = [];
-    for (const { id } of own) if (oldest.push(id) === ids.length) break;
+    for (const offers of own) for (const { id } of offers) if (oldest.push(id) === ids.length) return oldest;
     return oldest;
   }
 
@@ -142,7 +222,9 @@ export class Follower {
     framework: Framework,
     { offerIds, filters = {} }: Accept | MessageOf<'DECLINE'>,
   ): MessageOf<'DECLINE'> {
-    return { type: 'DECLINE', offerIds: this.answered(offerIds, framework.offers, this.state.offers), filters };
+    const find = (id: OfferId): Offer | undefined => findOffer(this.state, id);
+    const own = [framework.optimisticOffers, framework.offers];
+    return { type: 'DECLINE', offerIds: this.answered(offerIds, framework, find, own), filters };
   }
 
   private accept(framework: Framework, call: Accept): Received['message'] {
@@ -214,13 +296,13 @@ export class Follower {
     }
   }
 
-  private checkLaunches(framework: Framework, { operations = [] }: Accept): void {
-    const verdicts = this.evidence.unreported.get(this.number);
-    for (const { taskId } of operations.flatMap(tasksOf)) {
+  private checkLaunches({ number, framework, taskIds }: Race): void {
+    const verdicts = this.evidence.unreported.get(number);
+    for (const taskId of taskIds) {
       const task = framework.tasks.get(taskId);
       const verdict = verdicts?.get(taskId);
       if (task === undefined && verdict === undefined) this.tasks.missing++;
-      if (task !== undefined && verdict === 'unconfirmed') this.unconfirmed.set(task, this.number);
+      if (task !== undefined && verdict === 'unconfirmed') this.unconfirmed.set(task, number);
     }
   }
 }
@@ -234,6 +316,14 @@ function decidesAlike(follower: Follower, events: Iterable<MasterEvent>): boolea
   return follower.tasks.matched > 0;
 }
 
+/** Sets `evidence.firstOtherRace`. Each rehearsal ends at its first difference, and may move that to an earlier call. */
+function rehearseRaces(evidence: Evidence, events: () => Iterable<MasterEvent>, create: () => MasterState): void {
+  for (let before = -1; before !== evidence.firstOtherRace;) {
+    before = evidence.firstOtherRace;
+    decidesAlike(new Follower(create(), evidence, true), events());
+  }
+}
+
 /** Follows a journal on `state`. It is read in advance, on masters from `create`. */
 export function followJournal(
   state: MasterState,
@@ -241,6 +331,7 @@ export function followJournal(
   create: () => MasterState,
 ): Follower {
   const evidence = readEvidence(events(), create());
+  if (state.optimistic.isOn) rehearseRaces(evidence, events, create);
   if (!evidence.isOpen) return new Follower(state, evidence);
   if (decidesAlike(new Follower(create(), evidence, true), events())) return new Follower(state, evidence, true);
 

@@ -24,6 +24,14 @@ function faultOf(state: MasterState, framework: Framework, operation: OperationM
   return launchRefusalOf(state, { framework, agent, role }, neededOn(agent, framework, alone), [task]);
 }
 
+/** The operation with only these tasks; none if no task remains. A task group stays whole. */
+export function withTasks(operation: OperationMessage, isKept: (task: TaskInfo) => boolean): OperationMessage[] {
+  const tasks = tasksOf(operation);
+  const kept = tasks.filter(isKept);
+  if (kept.length === tasks.length || (operation.type === 'LAUNCH_GROUP' && kept.length > 0)) return [operation];
+  return kept.length === 0 ? [] : [{ ...operation, launch: { taskInfos: kept } }];
+}
+
 /** Returns what remains of the operation. */
 export function rejectTasks(
   state: MasterState,
@@ -32,11 +40,10 @@ export function rejectTasks(
   rejected: ReadonlySet<TaskId>,
   effects: MasterEffect[],
 ): OperationMessage[] {
-  const tasks = tasksOf(operation);
-  const kept = tasks.filter(({ taskId }) => !rejected.has(taskId));
-  if (kept.length === tasks.length || (operation.type === 'LAUNCH_GROUP' && kept.length > 0)) return [operation];
+  const remaining = withTasks(operation, ({ taskId }) => !rejected.has(taskId));
+  if (remaining[0] === operation) return remaining;
 
-  for (const task of tasks) {
+  for (const task of tasksOf(operation)) {
     const { taskId, agentId } = task;
     if (!rejected.has(taskId)) continue;
 
@@ -45,5 +52,5 @@ export function rejectTasks(
     const reason = fault === null ? 'REASON_INVALID_OFFERS' : 'REASON_TASK_INVALID';
     refuseTask(state, framework, { taskId, agentId, state: taskState, reason, message: fault ?? UNREPORTED }, effects);
   }
-  return kept.length === 0 ? [] : [{ ...operation, launch: { taskInfos: kept } }];
+  return remaining;
 }

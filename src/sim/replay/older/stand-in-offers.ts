@@ -4,6 +4,7 @@ import { requestOfTask } from '../../../allocator/scheduler/requests/records.js'
 import type { MasterEffect } from '../../../master/core/events.js';
 import { activateFramework } from '../../../master/core/frameworks/frameworks.js';
 import { tasksOf } from '../../../master/core/offers/accept.js';
+import { openOffersOf } from '../../../master/core/offers/offer-table.js';
 import { discardOffer, sendAllocation } from '../../../master/core/offers/offers.js';
 import { releaseRooms } from '../../../master/core/preemption/room.js';
 import type { Agent, Framework, MasterState, Offer } from '../../../master/core/state.js';
@@ -78,7 +79,7 @@ export function areOffered(state: MasterState, wanted: Wanted, ids: readonly Off
 /** Takes back what the replay has offered on an agent, or holds there for waiting work. */
 export function clearAgent(state: MasterState, agent: Agent): void {
   const { preemption } = state.allocator;
-  for (const offer of [...agent.offers]) {
+  for (const offer of openOffersOf(agent)) {
     for (const one of [...(offer.gang?.offers ?? [offer])]) discardOffer(state, one);
   }
 

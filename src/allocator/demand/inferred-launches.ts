@@ -1,0 +1,75 @@
+/**
+ * Infers launches for callers that do not report them (docs/internals/allocator/demand.md). A framework cannot see for
+ * which tasks an offer was cut. So what it has kept counts for the tasks that use it up in the order of the requests.
+ */
+import { compareUtf8 } from '../../base/utf8.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import type { Client, RequestRecord } from '../model.js';
+import type { AllocatorState } from '../state.js';
+import { isPlanned, takeTasks } from './demand.js';
+import { changeWanted } from './demand-changes.js';
+import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
+
+/** Lets the next run infer the launches on an offer, unless they are reported or can only be of one request. */
+export function inferLater(state: AllocatorState, client: Client, offer: CountedOffer): void {
+  const offered = client.offered!;
+  if (offered.isReported || offered.demand.length < 2 || offer.planned !== undefined) return;
+  if (offered.demand.some(({ gang }, index) => gang === true && offer.tasks[index] !== 0)) return;
+
+  offered.uninferred.add(offer);
+  state.inferringClients.add(client);
+}
+
+/** Call it before a run. */
+export function inferLaunches(state: AllocatorState): void {
+  // The order of the clients decides that of their gangs, and must not depend on whether the allocator was restored.
+  const clients = [...state.inferringClients].sort(byName);
+  for (const client of clients) {
+    const { offered } = client;
+    if (offered !== null) inferFor(state, client, offered);
+    if (offered === null || offered.uninferred.size === 0) state.inferringClients.delete(client);
+  }
+}
+
+function byName(a: Client, b: Client): number {
+  return compareUtf8(a.framework.id, b.framework.id) || compareUtf8(a.role.name, b.role.name);
+}
+
+function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<RequestRecord>): void {
+  const offers = [...offered.uninferred].sort((a, b) => a.serial - b.serial);
+  const waiting = offered.demand.map((_, index) => offered.balanceOf(index));
+  for (const { tasks } of offers) tasks.forEach((count, index) => (waiting[index]! += count));
+
+  const inferred = offers.map((offer) => launchInOrder(state, offered, offer, waiting));
+
+  // A rest that has not come back shows that the framework has yet to answer. Until then, its offers keep their cuts.
+  const isUnanswered = ({ serial }: CountedOffer): boolean => serial > offered.answeredSerial;
+  offers.forEach((offer, at) => (offer.isRestDue = inferred[at] === null && isUnanswered(offer)));
+  const isWaiting = offers.some(({ isRestDue }) => isRestDue);
+
+  const changes = offered.demand.map(() => 0);
+  offers.forEach((offer, at) => {
+    if (isWaiting && isUnanswered(offer)) return;
+
+    const tasks = inferred[at] ?? offer.tasks;
+    tasks.forEach((count, index) => (changes[index]! += offer.tasks[index]! - count));
+    offer.tasks = tasks;
+    offered.uninferred.delete(offer);
+  });
+  changeWanted(state, client, changes);
+}
+
+/** Takes the tasks that fit into an offer from `waiting`. Returns them if they use up the offer, or else null. */
+function launchInOrder(
+  { agents }: AllocatorState,
+  { demand }: OfferedTasks<RequestRecord>,
+  { agentId, value }: CountedOffer,
+  waiting: number[],
+): number[] | null {
+  const left = amountsFor(value.resources);
+  const tasks = takeTasks(demand, agents.get(agentId), left, (request, index) => {
+    return isPlanned(request) || request.gang === true ? 0 : waiting[index]!;
+  });
+  tasks.forEach((count, index) => (waiting[index]! -= count));
+  return [...left.values()].every((amount) => amount === 0) ? tasks : null;
+}

@@ -1,0 +1,107 @@
+/**
+ * What became of the tasks of one stated demand: the tasks that each open offer counts for, and those that were
+ * launched (docs/internals/allocator/demand.md). A new demand starts with new counts.
+ */
+import type { Resources } from '../../resources/resources.js';
+
+/** The resources of an offer. Those of a run are unpacked only when they are read. */
+type Value = { readonly resources: Resources };
+
+export interface CountedOffer {
+  /** The position among the offers of this demand. */
+  readonly serial: number;
+  readonly agentId: string;
+  /** The serial number of the request, if the scheduler has made the offer. */
+  readonly planned: number | undefined;
+  /** The part of the offer that has not come back. */
+  value: Value;
+  /** The tasks that it counts for, by request. */
+  tasks: number[];
+  /** Whether a framework that launches in the order of its requests has yet to return a rest of it. */
+  isRestDue: boolean;
+}
+
+/** An agent's offers are searched for used ones whenever their number reaches a multiple of this. */
+const PRUNE_STEP = 64;
+
+export class OfferedTasks<Request extends { readonly wanted: number }> {
+  /** The reported launches, by request. */
+  readonly launched: number[];
+  /** By request: how many more tasks are offered than wait, because some were launched on other offers. */
+  readonly surplus: number[];
+  /** The offers whose launches are neither reported nor inferred yet (inferred-launches.ts). */
+  readonly uninferred = new Set<CountedOffer>();
+  /** The serial number of the latest offer of which something came back. */
+  answeredSerial = -1;
+  private nextSerial = 0;
+  private readonly byAgent = new Map<string, CountedOffer[]>();
+  /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
+  private recent: CountedOffer[] = [];
+
+  /** `isReported`: the caller reports the launches on each offer, so that none need to be inferred. */
+  constructor(
+    readonly demand: readonly Request[],
+    private readonly totalOf: (agentId: string) => Resources,
+    public isReported: boolean,
+  ) {
+    this.launched = demand.map(() => 0);
+    this.surplus = demand.map(() => 0);
+  }
+
+  add(agentId: string, value: Value, tasks: number[], planned?: number): CountedOffer {
+    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks, isRestDue: false };
+    this.recent.push(offer);
+    return offer;
+  }
+
+  /** The offers on an agent, oldest first. */
+  on(agentId: string): readonly CountedOffer[] {
+    this.index();
+    return this.byAgent.get(agentId) ?? [];
+  }
+
+  /** All offers, oldest first. */
+  all(): CountedOffer[] {
+    this.index();
+    return [...this.byAgent.values()].flat().sort((a, b) => a.serial - b.serial);
+  }
+
+  remove(offer: CountedOffer): void {
+    const others = this.on(offer.agentId).filter((other) => other !== offer);
+    if (others.length === 0) this.byAgent.delete(offer.agentId);
+    else this.byAgent.set(offer.agentId, others);
+    this.uninferred.delete(offer);
+  }
+
+  /** The wanted tasks of a request, less its surplus. */
+  balanceOf(index: number): number {
+    return this.demand[index]!.wanted - this.surplus[index]!;
+  }
+
+  private index(): void {
+    if (this.recent.length === 0) return;
+
+    for (const offer of this.recent) {
+      const offers = this.byAgent.get(offer.agentId);
+      if (offers === undefined) this.byAgent.set(offer.agentId, [offer]);
+      else if (offers.push(offer) % PRUNE_STEP === 0) this.prune(offer.agentId, offers);
+    }
+    this.recent = [];
+  }
+
+  /**
+   * A caller that reports no launches never mentions an offer that it has used up. Such an offer is certainly over when
+   * the agent has no room for it beside the later ones.
+   */
+  private prune(agentId: string, offers: readonly CountedOffer[]): void {
+    if (this.isReported) return;
+
+    let room = this.totalOf(agentId);
+    const kept = [...offers].reverse().filter((offer) => {
+      const fits = room.contains(offer.value.resources);
+      if (fits) room = room.minus(offer.value.resources);
+      return fits || this.uninferred.has(offer);
+    });
+    this.byAgent.set(agentId, kept.reverse());
+  }
+}

@@ -1,0 +1,47 @@
+/** Takes the offered and launched tasks of a stated demand into snapshots, and restores them. */
+import { invalid } from '../../base/errors.js';
+import { parseResourcesJson } from '../../resources/parse-json.js';
+import { offeredTasksOf } from '../demand/new-offers.js';
+import type { OfferedTasks } from '../demand/offered-tasks.js';
+import type { Client, RequestRecord } from '../model.js';
+import type { AllocatorState } from '../state.js';
+import type { OfferedSnapshot } from './snapshot-format.js';
+
+export function takeOffered(offered: OfferedTasks<RequestRecord>): OfferedSnapshot {
+  const { launched, surplus, isReported, uninferred, answeredSerial } = offered;
+  const all = offered.all();
+  const offers = all.map((offer) => ({
+    agentId: offer.agentId,
+    resources: offer.value.resources.toJSON(),
+    tasks: [...offer.tasks],
+    planned: offer.planned ?? null,
+    isUninferred: uninferred.has(offer),
+    isRestDue: offer.isRestDue,
+  }));
+  const answered = all.filter(({ serial }) => serial <= answeredSerial).length;
+  return { launched: [...launched], surplus: [...surplus], isReported, answered, offers };
+}
+
+/** REQUIRES: the client's demand is restored. */
+export function restoreOffered(state: AllocatorState, client: Client, from: OfferedSnapshot): void {
+  const { demand } = client;
+  if (demand === null) return;
+
+  const lists = [from.launched, from.surplus, ...from.offers.map(({ tasks }) => tasks)];
+  if (lists.some(({ length }) => length !== demand.length)) {
+    throw invalid('offered', client.role.name, 'it does not have a count for each request', 'take a new snapshot');
+  }
+
+  const offered = offeredTasksOf(state, client);
+  offered.launched.splice(0, Infinity, ...from.launched);
+  offered.surplus.splice(0, Infinity, ...from.surplus);
+  offered.isReported = from.isReported;
+  offered.answeredSerial = from.answered - 1;
+
+  for (const { agentId, resources, tasks, planned, isUninferred, isRestDue } of from.offers) {
+    const offer = offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
+    offer.isRestDue = isRestDue;
+    if (isUninferred) offered.uninferred.add(offer);
+  }
+  if (offered.uninferred.size > 0) state.inferringClients.add(client);
+}
