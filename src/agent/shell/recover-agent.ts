@@ -19,13 +19,16 @@ import {
   recoverableId,
   withoutRun,
 } from './recover-containers.js';
+import { namedResources, withoutGrowth } from './resources.js';
 import type { AgentOptions } from './agent-options.js';
 
 /** Adds the former agent id to the configuration, if the agent may keep it. */
 function withFormerId(config: AgentConfig, former: FormerRun, options: AgentOptions): AgentConfig {
   const { agentInfo, reconfigurationPolicy = 'equal' } = config;
   const now = { ...agentInfo, resources: resourcesToMessages(config.resources) };
-  const info = withFormerDevices(now, former.recovered.agentInfo ?? now, config.devices ?? []);
+  const before = former.recovered.agentInfo ?? now;
+  const settled = withoutGrowth(now, before, namedResources(options.resources));
+  const info = withFormerDevices(settled, before, config.devices ?? []);
   // An agent with --port 0 gets another port at each start, so a changed port does not make it another agent.
   const takesAnyPort = options.port === 0 && options.advertise?.port === undefined;
   const id =

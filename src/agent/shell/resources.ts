@@ -7,7 +7,9 @@ import { MIB } from '../../base/size.js';
 import { type Cpuset, numbersIn } from '../../containers/cgroups/cpuset.js';
 import { allowedCpus, readOwnLimits } from '../../containers/cgroups/own-limits.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
-import type { Resources } from '../../resources/resources.js';
+import type { AgentInfo } from '../../protocol/messages/framework.js';
+import { resourcesFromMessages } from '../../resources/message-form.js';
+import { Resources } from '../../resources/resources.js';
 import { parseResources } from '../../resources/parse-text.js';
 
 /** Capacity of the machine in bytes; null if unknown. */
@@ -44,15 +46,40 @@ export function detectedResources(machine: Machine): Readonly<Record<string, str
   return { cpus: String(cpus ?? DEFAULT_CPUS), mem: String(memory), disk: String(disk), ports: DEFAULT_PORTS };
 }
 
+/** Whether the user has stated a kind of resources, if only as zero. */
+function isNamed({ value, names }: NamedResources, kind: string): boolean {
+  return names.has(kind) || value.lots.some((lot) => lot.descriptor.name === kind);
+}
+
+export function namedResources(given: Resources | NamedResources = Resources.EMPTY): NamedResources {
+  return given instanceof Resources ? { value: given, names: new Set() } : given;
+}
+
 /**
  * Adds the detected resources of all kinds that are not given. A kind given as zero (`cpus:0`) stays zero: it is in
  * `names` but not in `given`.
  */
 export function completeResources(given: Resources, names: ReadonlySet<string>, machine: Machine): Resources {
   const missing = Object.entries(detectedResources(machine)).filter(
-    ([name]) => !names.has(name) && !given.lots.some((lot) => lot.descriptor.name === name),
+    ([name]) => !isNamed({ value: given, names }, name),
   );
   return given.plus(parseResources(missing.map(([name, text]) => `${name}:${text}`).join(';')));
+}
+
+/**
+ * The description of an agent with the former amounts of the detected resources that have grown. A larger disk or more
+ * memory is no change of the settings, so it does not count as a reconfiguration.
+ */
+export function withoutGrowth(now: AgentInfo, former: AgentInfo, given: NamedResources): AgentInfo {
+  const ofKind = ({ resources = [] }: AgentInfo, kind: string) => resources.filter(({ name }) => name === kind);
+  const isCovered = (kind: string): boolean =>
+    resourcesFromMessages(ofKind(now, kind)).contains(resourcesFromMessages(ofKind(former, kind)));
+
+  const resources = (now.resources ?? []).flatMap((resource) => {
+    const { name } = resource;
+    return !isNamed(given, name) && isCovered(name) ? ofKind(former, name) : [resource];
+  });
+  return { ...now, resources };
 }
 
 function diskBytes(directory: string): number | null {

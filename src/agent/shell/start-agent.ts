@@ -9,7 +9,7 @@ import { invalid, stackText } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
 import { textOrFile } from '../../platform/settings/value-types.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
-import { Resources } from '../../resources/resources.js';
+import type { Resources } from '../../resources/resources.js';
 import { createRealClock } from '../../platform/runner/clock.js';
 import { createLoggingLevel, raisedLog } from '../../platform/telemetry/logging-level.js';
 import { readBootId } from '../../platform/system/system.js';
@@ -32,7 +32,7 @@ import { ClusterAcls } from './cluster-acls.js';
 import { CommandHosts } from './command-hosts.js';
 import { modelAttributes, withDevices } from './devices.js';
 import { containersOf, forgetRun, type FormerRun, openFormerRun } from './recover-containers.js';
-import { completeResources, readMachine } from './resources.js';
+import { completeResources, namedResources, readMachine } from './resources.js';
 import { openAccess } from './operator-access.js';
 import { createRoutes } from './routes.js';
 import { defaultRuntimeDir, prepareRuntimeDir } from './runtime-dir.js';
@@ -80,9 +80,8 @@ function watchOf(master: string | MasterWatch): MasterWatch {
 }
 
 function resourcesOf(options: AgentOptions, workDir: string): Resources {
-  const given = options.resources ?? Resources.EMPTY;
   const cpuset = options.imageIsolation?.cpuset ?? options.isolation?.cpuset;
-  const { value, names } = given instanceof Resources ? { value: given, names: new Set<string>() } : given;
+  const { value, names } = namedResources(options.resources);
   return withDevices(completeResources(value, names, readMachine(workDir, cpuset)), options.devices?.all ?? []);
 }
 

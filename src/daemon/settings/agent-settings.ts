@@ -154,7 +154,7 @@ const REGISTRATION = {
   reconfigurationPolicy: setting(
     oneOf(['equal', 'additive', 'any']),
     AGENT_DEFAULTS.reconfigurationPolicy,
-    'changes of the agent allowed after a restart without a reboot: none (equal), additions (additive) or any',
+    'changes of the agent allowed after a restart without a reboot: only more of the detected resources (equal), additions (additive) or any',
     'reconfiguration_policy',
   ),
   statusUpdateRetryMinMs: setting(

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readBootId } from '../../../src/platform/system/system.js';
-import { completeResources, readMachine } from '../../../src/agent/shell/resources.js';
+import { completeResources, detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import { lockWorkDir } from '../../../src/agent/shell/work-dir-lock.js';
@@ -27,7 +27,7 @@ after(() => cluster.close());
 interface AgentView {
   readonly id: string;
   readonly active: boolean;
-  readonly resources: { readonly cpus: number };
+  readonly resources: { readonly cpus: number; readonly disk: number };
 }
 
 async function agents(): Promise<readonly AgentView[]> {
@@ -97,6 +97,26 @@ test('[C15] [C69] a changed agent refuses to start with the reason; with additiv
     cluster.addAgent(options('changed', RESOURCES, additive)),
     /Configuration change not permitted under 'additive' policy: Value of scalar resource 'cpus' decreased/,
   );
+});
+
+test('[C69] resources that are not named may grow, but not shrink', async () => {
+  const start = (resources: string) => cluster.addAgent(options('grown', resources));
+  const first = await start('cpus:1;mem:1;disk:1');
+  const id = await registered(first);
+  await first.close();
+
+  // An agent stores amounts, not where they come from. So these stand for a machine that had little memory and disk.
+  await assert.rejects(start('cpus:2'), /Incompatible agent info/);
+  const second = await start('cpus:1');
+  assert.equal(await registered(second), id);
+  const { disk } = (await agents()).find((agent) => agent.id === id)!.resources;
+  assert.equal(disk, Number(detectedResources(readMachine(cluster.root)).disk));
+  await second.close('unregister');
+
+  const large = await start(`cpus:1;disk:${disk + 1}`);
+  await registered(large);
+  await large.close();
+  await assert.rejects(start('cpus:1'), /Incompatible agent info/);
 });
 
 test('[C69] a changed agent with running tasks refuses to start, too, and the tasks keep running', async () => {

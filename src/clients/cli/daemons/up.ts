@@ -100,12 +100,20 @@ export function upConfigOf(flags: Readonly<Record<string, unknown>>, context: Co
   return configOf(UP_SETTINGS, flags, isServer ? context : { ...context, environment: withoutTls(environment) });
 }
 
+/** Shares of the machine grow with it. Their agents get them as `--resources`, and would take that for a new setting. */
+function growthFlags({ resources }: UpConfiguration, { environment }: CommandContext): string[] {
+  const hasPolicy = ['METE', 'MESOS'].some((prefix) => environment[`${prefix}_RECONFIGURATION_POLICY`]);
+  return resources === undefined && !hasPolicy ? ['--reconfiguration-policy', 'additive'] : [];
+}
+
 /** Starts the cluster, unless `signal` is aborted. Throws MeteError UNAVAILABLE. */
 export async function startCluster(
   options: UpConfiguration,
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<LocalCluster> {
+  // A directory that does not exist has no disk to measure.
+  if (options.workDir !== undefined) mkdirSync(options.workDir, { recursive: true });
   const whole = detectedResources(readMachine(options.workDir ?? tmpdir()));
   const { logFile, logFormat = 'auto' } = options;
   const common = ['--transport', options.transport, '--log-level', options.logLevel, '--log-format', logFormat];
@@ -125,7 +133,7 @@ export async function startCluster(
     port: options.port,
     resourcesOf,
     masterFlags: [...common, '--engine', options.engine],
-    agentFlags: common,
+    agentFlags: [...common, ...growthFlags(options, context)],
     workDir: options.workDir,
     self: context.self,
     signal,
