@@ -135,7 +135,10 @@ describe('commands for operators', { timeout: 300_000 }, () => {
   test('data is printed as a table, as JSON or for spreadsheets; changes as JSON', async () => {
     const table = await mete('agents', '-o', 'table');
     assert.match(table, /^ID +HOST +STATE +VERSION +CPUS +MEM +DISK +OFFERED\nS0 +\S+ +active +\d+\.\d+\.\d+ +0\/4 /);
-    assert.match(await mete('agents', '--output', 'tsv'), /^ID\tHOST\tSTATE\tTOTAL\tUSED\tOFFERED\tRELEASE\n\S+-S0\t/);
+    assert.match(
+      await mete('agents', '--output', 'tsv'),
+      /^ID\tHOST\tSTATE\tTOTAL\tUSED\tOFFERED\tRELEASE\tDEVICES\tDETAIL\n\S+-S0\t/,
+    );
     assert.equal(await mete('roles', '-o', 'json'), await mete('roles', '--json'));
     assert.match(await mete('status', 'broken', '-o', 'tsv'), /^FIELD\tVALUE\nTask\tbroken\n/);
     const both = await ground.run(['agents', '--json', '-o', 'tsv', ...onMaster()]);

@@ -33,7 +33,10 @@ test('[F6] tables and JSON of the state of a master; METE_MASTER selects the mas
   const env = { METE_MASTER: cluster.master };
   const job = await startEndless();
   const tables = {
-    agents: [/^ID\tHOST\tSTATE\tTOTAL\tUSED\tOFFERED\tRELEASE\n/, /\tactive\tcpus:1; mem:1024; disk:100/],
+    agents: [
+      /^ID\tHOST\tSTATE\tTOTAL\tUSED\tOFFERED\tRELEASE\tDEVICES\tDETAIL\n/,
+      /\tactive\tcpus:1; mem:1024; disk:100/,
+    ],
     frameworks: [
       /^ID\tNAME\tROLES\tSTATE\tTASKS\tUSED\tOFFERED\tWAITS FOR\n/,
       /\tmete pi\t\*\tactive\t2\tcpus:2; mem:128\t/,
@@ -240,6 +243,28 @@ test('a cluster for one module exits with the status of the module and leaves no
     assert.equal((await ownGround.run([...local, '--input', '/no/such/file'])).code, 64);
     await ownGround.nothingButLives([]);
     assert.deepEqual(readdirSync(ownGround.directory), []);
+  } finally {
+    await ownGround.close();
+  }
+});
+
+test('a cluster starts again in its work directory, also with a larger share of the machine', async () => {
+  const ownGround = await openGround();
+  const flags = ['--port', '0', '--transport', KIND.transport, '--agents', '1', '--work-dir', 'cluster'];
+  try {
+    const ids = new Set<string>();
+    for (const resources of [['--resources', 'cpus:1;mem:1;disk:1;ports:[31000-31001]'], [], []]) {
+      const up = ownGround.start(['up', ...flags, ...resources]);
+      const address = () => /^mete master on http:\/\/([\d.:]+)/m.exec(up.output.stdout)?.[1];
+      const master = await waitFor('the cluster to be up', address, () => up.output);
+      const agent = async () =>
+        /^(\S+)\t\S+\tactive/m.exec(await ownGround.succeed(['agents', '--master', master]))?.[1];
+      ids.add(await waitFor('the agent', agent));
+
+      up.child.kill('SIGINT');
+      await endOf(up, 'mete up');
+    }
+    assert.equal(ids.size, 1);
   } finally {
     await ownGround.close();
   }

@@ -59,6 +59,8 @@ const COLUMNS = {
   state: { title: 'State', value: agentState },
   /** Whether it gets offers. */
   activity: { title: 'State', value: activityOf },
+  /** For scripts, which have `activity` under the heading of the state. */
+  detail: { title: 'Detail', value: agentState },
   cpus: useOf('cpus', 'CPUs'),
   gpus: useOf('gpus', 'GPUs'),
   mem: useOf('mem', 'Memory'),
@@ -87,7 +89,7 @@ export const AGENT_COLUMNS: Readonly<Record<AgentColumn, SharedColumn<AgentJson>
 
 /** Scripts rely on the order: new columns come last. */
 export const AGENT_LISTS = {
-  script: ['id', 'host', 'activity', 'total', 'used', 'offered', 'release'],
+  script: ['id', 'host', 'activity', 'total', 'used', 'offered', 'release', 'devices', 'detail'],
   /** Without GPUs and devices if no agent has any. */
   terminal: ['id', 'host', 'state', 'version', 'cpus', 'gpus', 'mem', 'disk', 'devices'],
   wideTerminal: ['id', 'host', 'state', 'version', 'cpus', 'gpus', 'mem', 'disk', 'devices', 'offered'],

@@ -124,7 +124,7 @@ test('[C88] a task can open only its own GPUs, also after a restart of the agent
   await untilShown('2: free b');
   await scheduler.launchOn('gpus', [task('d', holding('d'), 1)]);
   assert.equal(await probeOf('d'), '[0] first');
-  assert.match(await mete('agents'), /2 T4; used by d b$/);
+  assert.match(await mete('agents'), /\t2 T4; used by d b\tactive$/);
   assert.match(await mete('agents', '--devices'), /gpus\s+GPU-second\s+T4\s+used\s+b$/);
 });
 

@@ -90,6 +90,31 @@ for (const { name, shown, failovers } of STATES) {
   });
 }
 
+test('scripts keep the state of an agent, and find the detail of a terminal in the last column', async (t) => {
+  const { run, expect, boot, agent, failOver } = await openCluster(t);
+  const states = async (): Promise<string> => {
+    const rows = (await run('agents --output tsv')).out.trim().split('\n').slice(1);
+    return rows
+      .map((row) => row.split('\t'))
+      .map((cells) => `${cells[2]}/${cells[8]}`)
+      .sort()
+      .join('; ');
+  };
+  const shown = (wanted: string) => waitFor(wanted, async () => (await states()) === wanted);
+
+  const other = await boot('node2');
+  await shown('active/active; active/active');
+  await expect('agent drain node2', /drained/);
+  await agent.close();
+  await shown('inactive/disconnected; inactive/drained');
+  await expect('agent drain node1 --no-wait', /draining/);
+  await shown('inactive/drained; inactive/draining');
+
+  await other.close();
+  await failOver();
+  await shown('awaited/awaited, drained; awaited/awaited, draining');
+});
+
 test('an agent can be marked gone twice', async (t) => {
   const { expect } = await openCluster(t);
   await expect('agent mark-gone S0', /marked agent/);

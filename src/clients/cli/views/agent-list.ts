@@ -4,7 +4,7 @@ import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn, DEVICE_COLUMNS, agentStat
 import type { AgentListJson, UnreachableAgentJson } from '../../../protocol/master-responses.js';
 import { ageText } from '../object-text.js';
 import { cellOf, headingOf, type Rows, scriptTable } from './columns.js';
-import { knownAgents } from '../../columns/known-agents.js';
+import { type KnownAgent, knownAgents } from '../../columns/known-agents.js';
 import { printableCell } from '../table.js';
 
 /** From this terminal width on, offered resources are shown. */
@@ -15,13 +15,11 @@ function hostOf({ hostname, port }: Pick<UnreachableAgentJson, 'hostname' | 'por
   return port === undefined ? hostname : hostPort(hostname, port);
 }
 
-/** Id, host and state of agents that are not registered. */
-function absentRows(lists: AgentListJson, stateOf = agentState): string[][] {
-  const absent = knownAgents(lists).filter(({ absence }) => absence !== undefined);
-  return absent.map((agent) => [agent.id, hostOf(agent), stateOf(agent)]);
+function absentAgents(lists: AgentListJson): KnownAgent[] {
+  return knownAgents(lists).filter(({ absence }) => absence !== undefined);
 }
 
-function conflictRows({ conflicts = [] }: AgentListJson): string[][] {
+function conflictRows({ conflicts = [] }: AgentListJson): [id: string, host: string, state: string][] {
   return conflicts.map(({ id, ip, port }) => [id, hostPort(ip, port), 'conflict']);
 }
 
@@ -33,15 +31,17 @@ export function conflictNotes({ conflicts = [] }: AgentListJson): string[] {
   });
 }
 
-/** The columns that scripts get only in clusters with devices. */
-function deviceKeys({ slaves }: AgentListJson): AgentColumn[] {
-  return slaves.some(({ devices = [] }) => devices.length > 0) ? ['devices'] : [];
-}
-
 /** For scripts: all resources, with complete ids. */
 export function agentRows(lists: AgentListJson): Rows {
-  const { columns, rows } = scriptTable(AGENT_COLUMNS, [...AGENT_LISTS.script, ...deviceKeys(lists)], lists.slaves);
-  return { columns, rows: [...rows, ...absentRows(lists, ({ absence }) => absence!), ...conflictRows(lists)] };
+  const { columns, rows } = scriptTable(AGENT_COLUMNS, AGENT_LISTS.script, lists.slaves);
+  const rowOf = (cells: Partial<Record<AgentColumn, string>>): string[] =>
+    AGENT_LISTS.script.map((key) => cells[key] ?? '');
+
+  const absent = absentAgents(lists).map((agent) =>
+    rowOf({ id: agent.id, host: hostOf(agent), activity: agent.absence!, detail: agentState(agent) }),
+  );
+  const conflicts = conflictRows(lists).map(([id, host, state]) => rowOf({ id, host, activity: state, detail: state }));
+  return { columns, rows: [...rows, ...absent, ...conflicts] };
 }
 
 /** `mete agents --devices`: a row for each device. */
@@ -59,13 +59,18 @@ export function agentTable(lists: AgentListJson, terminalColumns: number): Rows 
   const isShown = (key: AgentColumn): boolean => {
     const { use } = AGENT_COLUMNS[key];
     if (use !== undefined) return agents.some((agent) => use.total(agent) > 0);
-    return key !== 'devices' || deviceKeys(lists).length > 0;
+    return key !== 'devices' || agents.some(({ devices = [] }) => devices.length > 0);
   };
   const keys = AGENT_LISTS[terminalColumns >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal'].filter(isShown);
   const lostAt = new Map((lists.unreachable_agents ?? []).map(({ id, unreachable_time: at }) => [id, at]));
-  const absent = absentRows(lists).map(([id = '', host = '', state = '']) => {
-    const at = lostAt.get(id);
-    return [id, host, at === undefined ? state : state.replace('unreachable', `unreachable ${ageText(at)}`)];
+  const absent = absentAgents(lists).map((agent) => {
+    const at = lostAt.get(agent.id);
+    const state = agentState(agent);
+    return [
+      agent.id,
+      hostOf(agent),
+      at === undefined ? state : state.replace('unreachable', `unreachable ${ageText(at)}`),
+    ];
   });
   const { columns, rows } = scriptTable(AGENT_COLUMNS, keys, agents);
   return { columns, rows: [...rows, ...absent, ...conflictRows(lists)] };

@@ -55,7 +55,7 @@ test('a terminal shows the use of each resource', (t) => {
 test('the version of each agent is shown', () => {
   const slaves = [AGENT, { ...AGENT, id: 'M-S4', release: '0.2.0' }];
   assert.deepEqual(
-    agentRows({ slaves }).rows.map((row) => row.at(-1)),
+    agentRows({ slaves }).rows.map((row) => row[6]),
     ['', '0.2.0'],
   );
   const { columns, rows } = agentTable({ slaves }, 80);
