@@ -26,6 +26,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
 
   state.agents = list.agents;
   state.unreachable = list.unreachable;
+  state.gone = list.gone;
   state.outage = list.outage;
   state.deadAfterMs = list.deadAfterMs;
   state.isListRequested = false;

@@ -1,29 +1,45 @@
 /** Which instances an update leaves out because their machines are dead, and how many it must keep healthy. */
-import { awaitsAgent, isStranded } from './lost-agents.js';
+import { awaitsAgent, isStranded, lastAgentOf } from './lost-agents.js';
 import { maxSurgeOf, maxUnavailableOf } from './policies.js';
 import { type ControllerState, type Instance, isRegular, type Job, wantedCount } from './state.js';
 
+/** After the end of a task on a gone agent, a replacement that fits somewhere is placed within this time. */
+const PLACEMENT_MS = 3000;
+
 /**
- * When an update stops waiting for stranded instances. Until then their agents may return, or their replacements start.
- * An instance of a service on every agent has no replacement.
+ * When an update stops waiting for a stranded instance. Until then its agent may return, unless it is marked gone, or its
+ * replacement may start. An instance of a service on every agent has no replacement.
  */
-export function giveUpMsOf({ deadAfterMs }: ControllerState, { stored, lossMs }: Job): number {
-  return stored.spec.everyAgent === true ? 0 : lossMs + deadAfterMs;
+function giveUpMsOf({ deadAfterMs, gone }: ControllerState, instance: Instance): number {
+  const { job, ended } = instance;
+  if (job.stored.spec.everyAgent === true) return 0;
+
+  return gone.has(lastAgentOf(instance)!) ? (ended?.endedMs ?? 0) + PLACEMENT_MS : job.lossMs + deadAfterMs;
+}
+
+function strandedIn(state: ControllerState, job: Job): Instance[] {
+  return [...job.instances.values()].filter((one) => isStranded(state, one));
+}
+
+/** When an update gives up its next instance; Infinity if it waits for none. */
+export function nextGiveUpMs(state: ControllerState, job: Job): number {
+  const times = strandedIn(state, job).map((one) => giveUpMsOf(state, one));
+  return times.reduce((first, atMs) => (atMs > state.nowMs ? Math.min(first, atMs) : first), Infinity);
+}
+
+function givenUpIn(state: ControllerState, job: Job): Instance[] {
+  return strandedIn(state, job).filter((one) => state.nowMs >= giveUpMsOf(state, one));
 }
 
 /** The instances that an update leaves out. Without any other, nothing could prove the new version. */
 export function deadInstances(state: ControllerState, job: Job): ReadonlySet<Instance> {
-  if (state.nowMs < giveUpMsOf(state, job)) return new Set();
-
-  const stranded = [...job.instances.values()].filter((one) => isRegular(job, one.index) && isStranded(state, one));
-  return new Set(stranded.length < wantedCount(job) ? stranded : []);
+  const dead = givenUpIn(state, job).filter((one) => isRegular(job, one.index));
+  return new Set(dead.length < wantedCount(job) ? dead : []);
 }
 
 /** The instances beyond `count` that keep their indices on dead machines. They do not count against `maxSurge`. */
 export function deadExtras(state: ControllerState, job: Job): ReadonlySet<Instance> {
-  if (state.nowMs < giveUpMsOf(state, job)) return new Set();
-
-  return new Set([...job.instances.values()].filter((one) => !isRegular(job, one.index) && awaitsAgent(state, one)));
+  return new Set(givenUpIn(state, job).filter((one) => !isRegular(job, one.index) && awaitsAgent(state, one)));
 }
 
 /** How many indices from `count` on an update needs, so that `additional` of them are not dead. */
@@ -68,5 +84,20 @@ export function blockedUpdateText(state: ControllerState, job: Job): string | nu
 
   const rest = living === 1 ? 'no healthy instance' : 'no majority';
   const hint = `to update anyway, set update.maxUnavailable to ${dead.size + 1}`;
-  return `instance ${first.index} is unreachable, and stopping another one would leave ${rest}; ${hint}`;
+  const fate = state.gone.has(lastAgentOf(first)!) ? 'has lost its agent' : 'is unreachable';
+  return `instance ${first.index} ${fate}, and stopping another one would leave ${rest}; ${hint}`;
+}
+
+/** The way out for an update that has no room for any additional instance, and may stop no old one; else empty. */
+export function surgeHint(state: ControllerState, job: Job): string {
+  const { spec, revision } = job.stored;
+  if (!state.updating.has(job) || job.surge === 0 || maxUnavailableOf(spec) > 0) return '';
+
+  const all = [...job.instances.values()];
+  const extras = all.filter(({ index }) => !isRegular(job, index));
+  const hasOld = all.some((one) => one.phase === 'running' && one.revision < revision);
+  if (!hasOld || extras.some((one) => one.phase !== 'ready' && !awaitsAgent(state, one))) return '';
+
+  const also = spec.update?.maxUnavailable === 0 ? ' and update.maxUnavailable to 1' : '';
+  return `; the update needs room for an additional instance; to update in place, set update.maxSurge to 0${also}`;
 }

@@ -103,6 +103,7 @@ export function createController(options: ControllerOptions): ControllerState {
     ended: new Set(),
     agents: null,
     unreachable: new Map(),
+    gone: new Set(),
     outage: undefined,
     deadAfterMs: 0,
     isListRequested: false,

@@ -33,11 +33,16 @@ export function awaitsAgent(state: ControllerState, { phase, task }: Instance): 
   return phase === 'unreachable' || (phase === 'stopping' && isAgentLost(state, task.agentId));
 }
 
+/** The agent to which an instance is bound, or else that of its latest task. */
+export function lastAgentOf(instance: Instance): AgentId | undefined {
+  return homeOf(instance) ?? (instance.task ?? instance.ended)?.agentId;
+}
+
 /** Whether an instance has lost its agent, and has not started on another one. */
 export function isStranded(state: ControllerState, instance: Instance): boolean {
   if (instance.phase !== 'ready') return awaitsAgent(state, instance);
 
-  const agentId = homeOf(instance) ?? (instance.task ?? instance.ended)?.agentId;
+  const agentId = lastAgentOf(instance);
   return agentId !== undefined && isAgentLost(state, agentId);
 }
 

@@ -228,6 +228,7 @@ export interface ControllerState {
   /** Null until the first `AgentsChanged`. */
   agents: AgentList['agents'] | null;
   unreachable: AgentList['unreachable'];
+  gone: AgentList['gone'];
   outage: AgentList['outage'];
   deadAfterMs: AgentList['deadAfterMs'];
   /** `ListAgents` has not been answered yet. */

@@ -328,6 +328,7 @@ export function retryTimerFired(state: ControllerState, effects: ControllerEffec
   for (const [instance, retryMs] of [...state.delayed]) {
     if (retryMs > state.nowMs) continue;
     setPhase(state, instance, 'ready');
+    continueUpdateSoon(state, instance.job, effects);
   }
   awaitRetry(state, effects);
 }

@@ -8,7 +8,15 @@ import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { allUsed, checkSoon, obstacleFor } from './after.js';
 import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
-import { blockedUpdateText, deadExtras, deadInstances, giveUpMsOf, minHealthyOf, surgeFor } from './availability.js';
+import {
+  blockedUpdateText,
+  deadExtras,
+  deadInstances,
+  minHealthyOf,
+  nextGiveUpMs,
+  surgeFor,
+  surgeHint,
+} from './availability.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
@@ -206,8 +214,8 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   const ignored = new Set([...dead, ...deadExtras(state, job)]);
   if (!isDrain && endIfOverdue(state, job, old, ignored, effects)) return;
 
-  const atMs = giveUpMsOf(state, job);
-  if (atMs > state.nowMs) effects.push({ type: 'SetTimer', timer: timerOf('stranded', spec.name), atMs });
+  const atMs = nextGiveUpMs(state, job);
+  if (atMs < Infinity) effects.push({ type: 'SetTimer', timer: timerOf('stranded', spec.name), atMs });
 
   const surge = surgeFor(job, Math.min(maxSurgeOf(spec), old.length), ignored);
   if (surge > job.surge) {
@@ -233,7 +241,7 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
     if (homeOf(instance) !== null && isStranded(state, instance)) return `waits${place}: that agent is unreachable`;
     if (status === 'draining' || status === 'inactive')
       return `waits${place}: that agent ${inactivityOf(state, instance)}`;
-    return `waits for resources${place}`;
+    return `waits for resources${place}${surgeHint(state, job)}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
     return `is not replaced while agent ${hostOf(state, task.agentId)} ${inactivityOf(state, instance)}`;

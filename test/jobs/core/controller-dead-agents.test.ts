@@ -454,6 +454,83 @@ test('an update takes the majority of instances with volumes only on request', (
   assert.deepEqual(commands(on), ['y', 'y']);
 });
 
+const agentOf = ({ cluster }: ControlledCluster, host: string) =>
+  [...cluster.master.state.agents.values()].find(({ info }) => info.hostname === host)!.id;
+
+const BEFORE_GONE: Record<string, (on: ControlledCluster) => void> = {
+  'at once': () => undefined,
+  'when it is unreachable': (on) => on.advance(UNREACHABLE_MS),
+  'while a new leader awaits it': (on) => {
+    on.failOver();
+    on.advance(10_000);
+  },
+  'by the leader after the one that lost it': (on) => {
+    on.advance(UNREACHABLE_MS);
+    on.failOver();
+    on.advance(10_000);
+  },
+};
+
+for (const [when, prepare] of Object.entries(BEFORE_GONE)) {
+  for (const spec of [
+    { ...ONE_EACH, update: { maxSurge: 0 } },
+    { ...ONE_EACH, update: { maxSurge: 0 }, unreachable: 'wait' },
+    { ...VOLUME, count: 5, maxPerAgent: 1 },
+  ] as const) {
+    test(`an update of ${JSON.stringify(spec)} does not wait for an agent that is marked gone ${when}`, () => {
+      const on = running(spec.count, spec);
+      const agentId = agentOf(on, 'a3');
+      cutPower(on, 'a3');
+      prepare(on);
+      on.apply({ ...WEB, ...spec, command: 'y' });
+      on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
+
+      for (let second = 0; second < 30; second++) {
+        on.advance(1000);
+        assert.ok(on.job().healthy >= spec.count - 2, `after ${second} s`);
+      }
+      assert.deepEqual(commands(on), Array(spec.count - 1).fill('y'));
+    });
+  }
+}
+
+test('an update stops no further instance while that of a gone agent starts elsewhere', () => {
+  const spec = { ...ONE_EACH, update: { maxSurge: 0 } };
+  const on = running(3, spec);
+  const agentId = agentOf(on, 'a3');
+  on.cluster.addAgent('a4', 'cpus:8;mem:4096;disk:1000', '');
+  on.advance(600_000);
+  cutPower(on, 'a3');
+  on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
+  while (on.job().healthy === 3) on.advance(1);
+  on.apply({ ...WEB, ...spec, command: 'y' });
+
+  for (let turn = 0; turn < 300; turn++) {
+    assert.ok(on.job().healthy >= 2, `in turn ${turn}`);
+    on.advance(100);
+  }
+  assert.deepEqual(commands(on), ['y', 'y', 'y']);
+});
+
+for (const isGone of [false, true]) {
+  test(`an update without room for its surge names a way out that works${isGone ? ', beside a gone agent' : ''}`, () => {
+    const on = running(3, ONE_EACH);
+    if (isGone) on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId: agentOf(on, 'a3') });
+    on.apply({ ...WEB, ...ONE_EACH, command: 'y' });
+    on.advance(10_000);
+    assert.match(on.job().message, /room for an additional instance; to update in place, set update.maxSurge to 0$/);
+
+    on.apply({ ...WEB, ...ONE_EACH, command: 'y', update: { maxUnavailable: 0 } });
+    on.advance(10_000);
+    assert.match(on.job().message, /set update.maxSurge to 0 and update.maxUnavailable to 1$/);
+
+    on.apply({ ...WEB, ...ONE_EACH, command: 'y', update: { maxSurge: 0 } });
+    on.advance(30_000);
+    assert.deepEqual(commands(on), Array(isGone ? 2 : 3).fill('y'));
+    assert.doesNotMatch(on.job().message, /maxSurge/);
+  });
+}
+
 test('one dead of five instances with volumes blocks no update', () => {
   const spec = { ...VOLUME, count: 5, maxPerAgent: 1 };
   const on = running(5, spec);

@@ -91,10 +91,12 @@ test('a version that does not become healthy is rolled back to the last one that
 test('a version that cannot start is rolled back at its deadline, also by a new leader', () => {
   const on = serving({});
   on.apply({ ...WEB, resources: { cpus: 100 }, update: { progressDeadline: '1mins' } });
-  assert.deepEqual([on.job().state, on.job().message], ['UPDATING', 'instance 1 waits for resources']);
+  const why =
+    'instance 1 waits for resources; the update needs room for an additional instance; to update in place, set update.maxSurge to 0';
+  assert.deepEqual([on.job().state, on.job().message], ['UPDATING', why]);
   on.failOver();
   on.advance(70_000);
-  assert.equal(on.job().message, 'revision 2 was rolled back: no progress for 1mins: instance 1 waits for resources');
+  assert.equal(on.job().message, `revision 2 was rolled back: no progress for 1mins: ${why}`);
   assert.deepEqual([on.job().state, on.tasks().size], ['RUNNING', 1]);
 });
 
