@@ -7,6 +7,7 @@ import { rootCertificates } from 'node:tls';
 import { timerMs } from '../../base/duration.js';
 import { type EnsembleUrl, printServer } from '../../base/ensemble-url.js';
 import type { TlsIdentity } from '../tls/tls.js';
+import { abortConnectsOnClose } from './etcd-connects.js';
 import { etcd } from './etcd-package.js';
 
 type Policy = NonNullable<NonNullable<IOptions['faultHandling']>['global']>;
@@ -54,6 +55,7 @@ export function connectEtcd(
     ...(credentials === null ? {} : { auth: { username: credentials.user, password: credentials.password } }),
   });
   logInOnSameSocket(api);
+  abortConnectsOnClose(api);
   return api;
 }
 

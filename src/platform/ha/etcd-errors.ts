@@ -12,6 +12,9 @@ const STALE_TOKEN = /invalid auth token|revision of auth store is old|revision i
 /** Since 3.6 its code is that of permanent errors, FailedPrecondition. Another server can take the call. */
 const LEARNER = 'rpc not supported for learner';
 
+/** gRPC reports a failed TLS handshake as an unreachable server, with the text of OpenSSL or Node. */
+const BAD_CERTIFICATE = /certificate|alert unknown ca/i;
+
 export function isCompacted(error: unknown): boolean {
   return errorMessage(error).includes('required revision has been compacted');
 }
@@ -43,6 +46,10 @@ function classOf(cause: unknown, reason: string): readonly [ErrorCode, string] {
   // The connection of a call may be replaced before the call is sent.
   const isReplaced = cause instanceof etcd.ClientClosedError;
   const isPassing = isReplaced || isStaleToken(cause) || (cause instanceof Error && etcd.isRecoverableError(cause));
+  if (isPassing && BAD_CERTIFICATE.test(reason)) {
+    const hint = 'give --tls-ca, --tls-cert and --tls-key that etcd accepts, as in --config /etc/mete/master.json';
+    return ['UNREACHABLE', `the TLS handshake failed: ${hint}`];
+  }
   if (isPassing) return ['UNREACHABLE', 'check that the etcd servers are running and reachable'];
   return ['UNAVAILABLE', 'see the log of the etcd servers'];
 }

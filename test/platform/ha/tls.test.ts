@@ -9,6 +9,8 @@ import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import { openElection } from '../../../src/platform/ha/open-election.js';
 import { Tls } from '../../../src/platform/tls/tls.js';
 import { type TestAuthority, testAuthority } from '../tls/certs.js';
+import { EtcdClient } from '../../../src/platform/ha/etcd-client.js';
+import { etcdError } from '../../../src/platform/ha/etcd-errors.js';
 import { NO_ETCD, startEtcd } from './etcd-server.js';
 import { listen, masterInfo } from './masters.js';
 import { NO_ZOOKEEPER, startZooKeeper } from './zookeeper-servers.js';
@@ -60,4 +62,13 @@ test('[B95] etcds:// elects masters over TLS', { skip: NO_ETCD, timeout: 60_000 
   t.after(() => server.close());
   const port = await secured(t, authority, server.port);
   await elects(`etcds://127.0.0.1:${port}/mete`, new Tls(authority.issue('m1')));
+});
+
+test('a failed TLS handshake with etcd names the flags for certificates', async (t) => {
+  const port = await secured(t, testAuthority(t), 1);
+  const client = new EtcdClient(parseEnsembleUrl(`etcds://127.0.0.1:${port}/mete`, 'url'), 30_000);
+  t.after(() => client.close());
+
+  const error = await client.call((api) => api.get('key').exec()).catch((cause: unknown) => cause);
+  assert.match(etcdError('registry', '/mete', error).hint, /TLS handshake failed.*--tls-ca.*--config/);
 });

@@ -76,7 +76,7 @@ function locationOf(flags: Flags, environment: CommandContext['environment']): R
   }
 
   const reason = directory === undefined ? 'it is missing' : '--zk is set, too';
-  throw invalid('--work-dir', directory, reason, 'set either --work-dir DIRECTORY or --zk zk://host:2181/path');
+  throw invalid('--work-dir', directory, reason, 'set one of --config FILE, --work-dir DIRECTORY and --zk URL');
 }
 
 /** Where a master with the settings of `--config` and the other flags has its registry. */
@@ -158,7 +158,7 @@ async function find(location: RegistryLocation): Promise<Found> {
   const image = await location.read();
   if (image !== null) return { ...readRegistry(image.entries, location.name), version: image.version };
   const reason = 'no registry found';
-  const hint = 'check --work-dir or --zk';
+  const hint = 'give the settings of a master with --config, or check --work-dir or --zk';
   throw new MeteError('NOT_FOUND', { field: 'registry', value: location.name, reason, hint });
 }
 
