@@ -23,8 +23,10 @@ function masterWith(json: object): MasterState {
   return { authorizer: new LiveAuthorizer(readAcls(json)), settings: {}, revokedCertificates: new Set() } as never;
 }
 
-test('the production page shows the whole example', () => {
-  assert.ok(readDoc('operate/production.md').includes(readDoc('examples/teams.json')));
+test('the load balancer of the example sees the jobs of all teams, but not their output', () => {
+  const { permissions } = permissionsOf(readAcls(EXAMPLE), 'lb');
+  const lists = permissions.filter(({ allowed }) => allowed).map(({ list }) => list);
+  assert.deepEqual(lists.sort(), ['set_priorities', 'view_frameworks', 'view_roles', 'view_tasks']);
 });
 
 test('a team has its roles, those below them, and their secrets; others have nothing', () => {

@@ -4,14 +4,17 @@ import { test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { until } from '../wait.js';
 import {
+  addMaster,
   AGENTS,
   curlAs,
   curlWith,
+  lose,
+  MASTERS,
   NO_PRODUCTION,
   openProduction,
   OPERATOR,
   type Production,
-  startCluster,
+  setUp,
   stepsOf,
 } from './production.js';
 
@@ -31,27 +34,48 @@ async function awaitCluster(production: Production, masters: readonly string[]):
   }
 }
 
-async function lose(production: Production, master: string): Promise<void> {
-  await production.run(master, 'systemctl stop etcd; systemctl stop mete-master; userdel mete');
-  await production.run(master, 'rm -rf /var/lib/etcd/mete /var/lib/mete-master /etc/mete');
+/** An operator's edits on the machines: a later agent and a member less, a setting of masters, and one of agents. */
+const EDITS = [
+  { file: 'acls.json', script: 's/"a2"/"a2", "a3"/; s/, "carol"//', text: '"a3"' },
+  { file: 'master.json', script: '1s/{/{ "cluster": "edited",/', text: '"edited"' },
+  { file: 'agent.json', script: '1s/{/{ "gc_delay": "3days",/', text: '"3days"' },
+];
+
+const editsOf = (machine: string) => EDITS.filter(({ file }) => (file === 'agent.json') === AGENTS.includes(machine));
+
+async function assertEdited(production: Production, machines: readonly string[]): Promise<void> {
+  for (const machine of machines) {
+    for (const { file, text } of editsOf(machine)) {
+      const content = await production.run(machine, `cat /etc/mete/${file}`);
+      assert.ok(content.includes(text) && !content.includes('carol'), `${file} on ${machine}: ${content}`);
+    }
+  }
 }
 
-/** Adds a master by the steps for m4. `edit` adapts their commands. */
-async function addMaster(production: Production, name: string, edit = (text: string) => text): Promise<void> {
-  const [issue, add] = stepsOf("Replace a master's machine");
-  await production.run(OPERATOR, edit(issue!.commands));
-  await production.run('m1', edit(add!.commands));
-  await production.run(name, stepsOf('Start')[0]!.commands);
+/** Follows the step for a new address, and waits until Prometheus reaches the machine there. */
+async function followWithPrometheus(production: Production, from: string, to: string): Promise<void> {
+  const [, targets, change] = stepsOf('Monitoring');
+  await production.run(OPERATOR, change!.commands.replace('10.77.0.3:', `${from}:`).replace('10.77.0.13:', `${to}:`));
+
+  // The samples of the former process stay valid for minutes, so only those of the new address prove the change.
+  const commands = targets!.commands.replace('up == 1', `up{instance=~"${to}:.*"} == 1`);
+  await production.await({ ...targets!, commands, shown: targets!.shown!.replace('5', '1') });
 }
 
 async function followPage(production: Production): Promise<void> {
-  await startCluster(production);
+  await setUp(production);
   const instances = await instancesOf(production);
+  for (const machine of [...MASTERS, ...AGENTS]) {
+    for (const { file, script } of editsOf(machine))
+      await production.run(machine, `sed -i '${script}' /etc/mete/${file}`);
+  }
 
   await lose(production, 'm3');
   await production.move('m3', '10.77.0.13', 'm4');
   await addMaster(production, 'm4');
   await production.follow(stepsOf("Replace a master's machine")[2]!);
+  await assertEdited(production, ['m1', 'm2', 'm4', ...AGENTS]);
+  await followWithPrometheus(production, '10.77.0.3', '10.77.0.13');
   for (const master of ['m1', 'm2']) {
     await awaitCluster(production, ['m1', 'm2', 'm4']);
     await production.run(master, 'systemctl restart mete-master');
@@ -71,6 +95,8 @@ async function followPage(production: Production): Promise<void> {
       .replaceAll('m4', 'm5')
       .replaceAll('10.77.0.13', '10.77.0.12')
       .replace('revoke m3', 'revoke m2 m4')
+      .replace('1 2 4 5;', '1 4 5;')
+      .replace('1 2;', '1;')
       .replace(/.*member remove.*/, ''),
   );
   await awaitCluster(production, ['m1', 'm5']);
@@ -83,9 +109,11 @@ async function followPage(production: Production): Promise<void> {
   await production.move('a2', '10.77.0.15');
   await production.run('a2', ': > /var/lib/units/mete-agent.log; systemctl start mete-agent');
   await until(async () => (await production.run('a2', 'cat /var/lib/units/mete-agent.log')).includes('10.77.0.5'));
-  await production.follow(stepsOf('A new address for an agent')[0]!);
+  for (const step of stepsOf('A new address for an agent')) await production.follow(step);
   await awaitCluster(production, ['m1']);
   assert.equal(await production.run(OPERATOR, agents), ids);
+  await followWithPrometheus(production, '10.77.0.5', '10.77.0.15');
+  await assertEdited(production, ['m1', 'm5', ...AGENTS]);
 }
 
 test(

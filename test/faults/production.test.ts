@@ -4,10 +4,12 @@ import { test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { until } from '../wait.js';
 import {
+  addMaster,
   AGENTS,
   curlAs,
   curlWith,
   leaderOf,
+  lose,
   MASTERS,
   NO_PRODUCTION,
   openProduction,
@@ -49,13 +51,10 @@ async function etcdAdmits(production: Production, name: string): Promise<boolean
   return [await answers(2379), await answers(2380)];
 }
 
-/** The machine m3 loses its disk, and joins again. */
+/** The machine m3 loses its disk, and joins again as m4, at the same address. */
 async function replaceMaster(production: Production): Promise<void> {
-  await production.run('m3', 'systemctl stop mete-master; systemctl stop etcd; userdel mete');
-  await production.run('m3', 'rm -rf /var/lib/etcd/mete /var/lib/mete-master');
-
-  for (const step of stepsOf('Replace a master')) await production.follow(step);
-  await production.run('m3', stepsOf('Start')[0]!.commands);
+  await lose(production, 'm3');
+  await addMaster(production, 'm3', (text) => text.replaceAll('10.77.0.13', '10.77.0.3'));
 
   const health = `${curlWith('/etc/mete')} https://10.77.0.3:2379/health || true`;
   await until(async () => (await production.run('m3', health)).includes('"true"'));
@@ -76,8 +75,10 @@ async function replaceAuthority(production: Production): Promise<void> {
   }
 
   const [prometheus, targets] = stepsOf('Monitoring');
-  await production.follow(prometheus!);
+  await production.run(OPERATOR, "echo '# edited' >> /etc/prometheus/prometheus.yml");
+  await production.run(OPERATOR, prometheus!.commands.trim().split('\n').slice(-2).join('\n'));
   await production.await(targets!);
+  await production.run(OPERATOR, "grep '# edited' /etc/prometheus/prometheus.yml");
 
   await production.run(OPERATOR, 'for name in ops m2; do cp mete-certs/ca.crt old/$name; done');
   await production.run(OPERATOR, `! ${curlWith('old/ops')} -f https://10.77.0.1:5050/jobs`);
@@ -150,7 +151,7 @@ async function followPage(production: Production): Promise<void> {
   await production.run(OPERATOR, `${curlAs('m2')} --pinnedpubkey renewed.pem https://10.77.0.1:2379/version`);
 
   // A revoked master loses etcd, too.
-  await production.run(OPERATOR, 'mete certs revoke m3; scp mete-certs/m1/etcd.crl 10.77.0.1:/etc/mete');
+  await production.run(OPERATOR, 'mete certs revoke m4; scp mete-certs/m1/etcd.crl 10.77.0.1:/etc/mete');
   assert.deepEqual(await etcdAdmits(production, 'm3'), [false, false]);
   assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
 }

@@ -3,6 +3,7 @@
  * processes, /etc and /var/lib. Only `systemctl` and `scp` are imitated.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
@@ -81,14 +82,17 @@ export interface Production {
   close(): Promise<void>;
 }
 
-/** Gives a machine its disks. `/opt/mete` and Node are mounted, because other users may not reach where they are. */
+/** Gives a machine its disks. The clone, Node and npm are mounted, because other users may not reach where they are. */
 function mountsOf(directory: string, host: Host): string {
   const own = join(directory, host.address);
+  const npm = execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim();
   return `
     cp -a /etc ${own}/etc && mount --bind ${own}/etc /etc
-    mkdir ${own}/opt ${own}/opt/mete && mount --bind '${ROOT}' ${own}/opt/mete
+    mkdir -p ${own}/opt/clone && mount --bind '${ROOT}' ${own}/opt/clone && ln -s clone ${own}/opt/mete
+    mkdir ${own}/opt/npm && mount --bind "$(dirname "$(realpath '${npm}')")/.." ${own}/opt/npm
     touch ${own}/opt/node && mount --bind '${process.execPath}' ${own}/opt/node
     mount --rbind ${own}/opt /opt
+    mount -t tmpfs -o mode=755 mete-bin /usr/local/bin && ln -s /opt/node /usr/local/bin/node
     mount -t tmpfs mete-mnt /mnt && mkdir /mnt/mete && mount --bind ${directory}/shared /mnt/mete
     install -d -o etcd /var/lib/etcd
     install -d -o prometheus /var/lib/prometheus`;
@@ -187,8 +191,9 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
       if (machine !== OPERATOR) await terminal.run(`export NODE_OPTIONS='${nodeOptions}'`);
 
       copyFileSync(join(ROOT, 'test/faults/systemctl.sh'), join(home, 'bin/systemctl'));
-      writeProgram(join(home, 'bin/scp'), `exec cp $(echo "$@" | sed -E 's|([0-9.]+):|${directory}/\\1|')`);
+      writeProgram(join(home, 'bin/scp'), `exec cp $(echo "$@" | sed -E 's|([0-9.]+):|${directory}/\\1|g')`);
       writeProgram(join(home, 'bin/mete'), 'exec /opt/node /opt/mete/dist/bin/mete.js "$@"');
+      writeProgram(join(home, 'bin/npm'), 'exec /opt/node /opt/npm/bin/npm-cli.js "$@"');
       await production.run(machine, mountsOf(directory, host));
     }
   } catch (error) {
@@ -215,6 +220,20 @@ export async function setUp(production: Production): Promise<void> {
   const [prometheus, targets] = stepsOf('Monitoring');
   await production.follow(prometheus!);
   await production.await(targets!);
+}
+
+/** Adds a master by the steps for m4. `edit` adapts their commands. */
+export async function addMaster(production: Production, machine: string, edit = (text: string) => text): Promise<void> {
+  const [issue, add] = stepsOf("Replace a master's machine");
+  await production.run(OPERATOR, edit(issue!.commands));
+  await production.run('m1', edit(add!.commands));
+  await production.run(machine, stepsOf('Start')[0]!.commands);
+}
+
+/** A master loses its disk. */
+export async function lose(production: Production, master: string): Promise<void> {
+  await production.run(master, 'systemctl stop etcd; systemctl stop mete-master; userdel mete');
+  await production.run(master, 'rm -rf /var/lib/etcd/mete /var/lib/mete-master /etc/mete');
 }
 
 /** The command for an HTTP request with the certificate of a folder. */

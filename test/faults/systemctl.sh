@@ -43,8 +43,7 @@ supervise() {
   done
 }
 
-if [ -f "$unit" ]; then cp "$unit" "$state.service"; fi
-if [ ! -f "$state.service" ]; then cp "/lib/systemd/system/$name.service" "$state.service"; fi
+cp "/etc/systemd/system/$name.service" "$state.service" 2> /dev/null || cp "/lib/systemd/system/$name.service" "$state.service"
 
 if [ "$action" = stop ] || [ "$action" = restart ]; then stop; fi
 if [ "$action" != stop ]; then supervise >> "$state.log" 2>&1 < /dev/null & fi

@@ -1,7 +1,16 @@
 /** Certificates that `mete certs` makes and revokes. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -291,6 +300,21 @@ test('[B95] with --etcd, masters get the settings of etcd, and agents the addres
   const before = files.map(read);
   assert.equal((await certs('issue', 'm2', '--renew')).code, 0);
   assert.deepEqual(files.map(read), before);
+});
+
+test('a new master keeps the edited settings of another one, with its own addresses', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const settings = (name: string) => JSON.parse(readFileSync(join(dir, name, 'master.json'), 'utf8'));
+  await certs('init');
+  await certs('issue', '--etcd', 'm1=10.77.0.1');
+
+  const edited = { ...settings('m1'), work_dir: '/data', weights: 'ads=2', advertise_ip: '10.77.0.1' };
+  mkdirSync(join(dir, 'm2'));
+  writeFileSync(join(dir, 'm2/master.json'), JSON.stringify({ ...edited, zk: 'etcds://me:pw@10.77.0.1:2379/prod' }));
+  assert.match((await certs('issue', '--etcd', 'm2=10.77.0.2')).out, /a\s+copy\s+would\s+undo/);
+
+  const own = { ip: '10.77.0.2', hostname: '10.77.0.2', advertise_ip: '10.77.0.2' };
+  assert.deepEqual(settings('m2'), { ...edited, ...own, zk: 'etcds://me:pw@10.77.0.1:2379,10.77.0.2:2379/prod' });
 });
 
 test('the settings of all machines follow a new address and a replaced master', async (t) => {

@@ -5,13 +5,10 @@
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readJsonFile } from '../../../platform/settings/text-file.js';
-import { addSettings, FILES } from './configuration.js';
+import { addSettings, FILES, type Settings, settingsIn } from './configuration.js';
 import { environmentOf, ipOf, type Machine, type Member, membersIn, recordedMembers, serversOf } from './etcd.js';
 import { certificatesIn, hostsIn, purposeIn, remoteHosts, revocationsIn } from './issued.js';
 import { writeFile } from './write-file.js';
-
-type Settings = Readonly<Record<string, unknown>>;
 
 /** What a directory had before a command changed it. */
 export interface Former {
@@ -48,7 +45,7 @@ function serverLists(settings: Settings, former: readonly Member[], members: rea
 
 function updateSettings(place: string, changesOf: (settings: Settings) => Settings): void {
   for (const name of ['master.json', 'agent.json'].filter((one) => existsSync(join(place, one)))) {
-    const settings = readJsonFile(join(place, name), '--dir') as Settings;
+    const settings = settingsIn(place, name);
     const changes = Object.entries(changesOf(settings)).filter(([key, value]) => settings[key] !== value);
     addSettings(place, { [name]: Object.fromEntries(changes) });
   }

@@ -233,7 +233,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     if (!isRenewal || !existsSync(join(place, FILES.ca))) write(join(place, FILES.ca), authority.cert);
     if (isNewMachine) writeConfiguration(dir, place, purpose, isStrict);
     if (members.length > 0 && (isNewMachine || etcd))
-      addSettings(place, settingsOfCluster(machineOf(certificate), members));
+      addSettings(place, settingsOfCluster(place, machineOf(certificate), members));
     addSettings(place, settings);
 
     const member = members.find((other) => other.name === name);
@@ -258,7 +258,8 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
 function reportAddresses(names: readonly string[], out: CommandContext['out']): void {
   if (names.length === 0) return;
 
-  out(wrapWords(`the addresses in the settings of ${names.join(', ')} have changed; copy them, too`, 80, '  '));
+  const advice = 'change them in the files on these machines, too: a copy would undo your edits there';
+  out(wrapWords(`the addresses in the settings of ${names.join(', ')} have changed; ${advice}`, 80, '  '));
 }
 
 /** Makes a key once, and returns it. */

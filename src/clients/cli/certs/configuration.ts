@@ -11,7 +11,7 @@ import { flagOf, publicName, rejectValue, type Setting, spellings } from '../../
 import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { writeFile } from './write-file.js';
 
-type Settings = Readonly<Record<string, unknown>>;
+export type Settings = Readonly<Record<string, unknown>>;
 
 /** Files in the directory of a machine or user. */
 export const FILES = {
@@ -106,12 +106,15 @@ export function givenSettings(texts: readonly string[], purpose: Purpose | null)
   return { [`${daemon}.json`]: Object.fromEntries(entries) };
 }
 
+export function settingsIn(place: string, name: string): Settings {
+  return readJsonFile(join(place, name), '--dir') as Settings;
+}
+
 /** Changes settings in the configuration files of a machine, and keeps the others. */
 export function addSettings(place: string, added: MachineSettings): void {
   for (const [name, settings] of Object.entries(added)) {
     if (Object.keys(settings).length === 0) continue;
 
-    const path = join(place, name);
-    writeFile(path, printed({ ...(readJsonFile(path, '--dir') as Settings), ...settings }));
+    writeFile(join(place, name), printed({ ...settingsIn(place, name), ...settings }));
   }
 }

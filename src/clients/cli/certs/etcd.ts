@@ -11,7 +11,7 @@ import { rejectValue } from '../../../platform/settings/setting.js';
 import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { integer } from '../../../platform/settings/value-types.js';
 import { namesOfPurposes } from '../../../platform/tls/purposes.js';
-import { FILES, givenSettings, type MachineSettings } from './configuration.js';
+import { FILES, givenSettings, type MachineSettings, type Settings, settingsIn } from './configuration.js';
 import { certificatesIn, issuedIn, revocationsIn } from './issued.js';
 import { writeFile } from './write-file.js';
 
@@ -90,13 +90,25 @@ export function serversOf(members: readonly Member[]): { zk: string[]; master: s
   };
 }
 
-/** The settings with which a machine joins the cluster. The work directories are those of the systemd units. */
-export function settingsOfCluster(machine: Machine, members: readonly Member[]): MachineSettings {
+/**
+ * The settings with which a machine joins the cluster. Its files in `place` may be edited, or those of another master:
+ * their work directory stays, and so do the user and path of etcd. The default directories are those of the systemd units.
+ */
+export function settingsOfCluster(place: string, machine: Machine, members: readonly Member[]): MachineSettings {
   const { zk, master } = serversOf(members);
-  const own = { ip: ipOf(machine), hostname: machine.hosts[0] };
+  const ip = ipOf(machine);
+  const ownIn = (settings: Settings, daemon: string): Settings => ({
+    ip,
+    hostname: machine.hosts[0],
+    ...(members.some((member) => member.ip === settings['advertise_ip']) ? { advertise_ip: ip } : {}),
+    work_dir: settings['work_dir'] ?? `/var/lib/mete-${daemon}`,
+  });
+
+  const ofMaster = settingsIn(place, 'master.json');
+  const [, user = '', path = '/mete'] = /^etcds:\/\/([^/]*@)?[^/]+(.*)$/.exec(String(ofMaster['zk'])) ?? [];
   return {
-    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${zk.join()}/mete` },
-    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: master.join() },
+    'master.json': { ...ownIn(ofMaster, 'master'), zk: `etcds://${user}${zk.join()}${path}` },
+    'agent.json': { ...ownIn(settingsIn(place, 'agent.json'), 'agent'), master: master.join() },
   };
 }
 
