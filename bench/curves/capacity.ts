@@ -1,13 +1,13 @@
 /** `mete bench capacity`: how much work each contender starts at full load, and its latency and CPU time at one rate. */
 import { counted } from '../../src/base/counted.js';
 import { valueText } from '../../src/charts/units.js';
-import { isLimited } from '../../src/sim/load/verdict.js';
+import { isHindered, isLimited } from '../../src/sim/load/verdict.js';
 import type { TextTable } from '../harness/markdown.js';
 import { factorText } from '../harness/numbers.js';
-import { type Estimate, estimate, gainOf, spreadText } from '../harness/spread.js';
+import { type Estimate, estimate, gainOf, gainText, spreadText } from '../harness/spread.js';
 import type { CurveOptions } from './options.js';
 import { CONTENDERS, contendersOn, type Path } from './paths.js';
-import { contendersIn, type CurveRun, isHindered } from './points.js';
+import { contendersIn, type CurveRun } from './points.js';
 import { type Match, type Player, playUnhindered, runSession, WARM_UP_STEPS } from './session.js';
 
 /** A 99th percentile needs more time than a rate. */
@@ -71,7 +71,7 @@ function capacityOf(own: readonly CurveRun[]): Capacity | null {
   if (turns.length === 0) return null;
 
   const rate = estimate([turns.map(({ achievedRate }) => achievedRate)]);
-  return { rate, isBound: 2 * turns.filter(isHindered).length >= turns.length };
+  return { rate, isBound: 2 * turns.filter(({ verdict }) => isHindered(verdict)).length >= turns.length };
 }
 
 function roundedText({ median }: Estimate): string {
@@ -123,14 +123,15 @@ export function capacityAnswer(runs: readonly CurveRun[], paths: readonly Path[]
   });
 
   const rateOf = ({ rate, isBound }: Capacity): string => `${isBound ? 'at least ' : ''}${roundedText(rate)}`;
-  const found = `${path.title}: ${first!.title} starts ${rateOf(first!)} ${path.work} a second.`;
+  const found = `${path.title}: ${first!.title} starts ${rateOf(first!)} ${path.work} a second on ${valueText(path.agents, '')} agents.`;
   if (second === undefined) return found;
 
   const other = `${found} For comparison, ${second.title} starts ${rateOf(second)}`;
-  const { kind, ratio } = gainOf(first!.rate, second.rate);
+  const gain = gainOf(first!.rate, second.rate);
   if (first!.isBound || second.isBound) return `${other}; the load generator or the machine was a limit.`;
-  if (kind === 'noise' || kind === 'unknown') return `${other}; the difference may be noise.`;
-  return `${other}, ${factorText(ratio)} times as many.`;
+  if (gain.kind === 'equal') return `${other}, which is ${gainText(gain)}.`;
+  if (gain.kind === 'undecided' || gain.kind === 'unknown') return `${other}; more runs are needed to tell them apart.`;
+  return `${other}, ${factorText(gain.ratio)} times as many.`;
 }
 
 /** Resolves to the exit code. */

@@ -1,6 +1,6 @@
 /** The results of runs, and their summary as points of curves and as a table. */
 import { valueText } from '../../src/charts/units.js';
-import { isLimited, type Verdict } from '../../src/sim/load/verdict.js';
+import { isHindered, isLimited, type Verdict } from '../../src/sim/load/verdict.js';
 import type { TextTable } from '../harness/markdown.js';
 import { type Estimate, estimate } from '../harness/spread.js';
 import { type Contender, CONTENDERS, type Path } from './paths.js';
@@ -45,11 +45,6 @@ export interface CurvePoint {
   readonly isHindered: boolean;
 }
 
-/** Whether the servers might have done more with a faster load generator, or with more cores. */
-export function isHindered({ verdict: { outcome } }: Pick<Observed, 'verdict'>): boolean {
-  return outcome === 'generator' || outcome === 'machine';
-}
-
 export function curveOf(runs: readonly CurveRun[], path: Path, contender: Contender): CurvePoint[] {
   const all = runs.filter((run) => run.path === path.name && run.contender === contender);
   return path.rates.flatMap((rate) => {
@@ -66,7 +61,7 @@ export function curveOf(runs: readonly CurveRun[], path: Path, contender: Conten
       isHeld: !isOverloaded && own.every(({ verdict }) => verdict.outcome === 'held'),
       isHeldOnce: own.some(({ verdict }) => verdict.outcome === 'held'),
       isOverloaded,
-      isHindered: own.some(isHindered),
+      isHindered: own.some(({ verdict }) => isHindered(verdict)),
     };
   });
 }
@@ -107,5 +102,5 @@ export function summaryAnswer(runs: readonly CurveRun[], paths: readonly Path[])
 
   const subject = `${path.title}: ${CONTENDERS[contender].title} held`;
   if (held === undefined) return `${subject} no rate in every run.`;
-  return `${subject} ${valueText(held.rate, '')} ${path.work} a second in every run, with a p99 of ${valueText(held.p99.median, 'ms')}.`;
+  return `${subject} ${valueText(held.rate, '')} ${path.work} a second on ${valueText(path.agents, '')} agents in every run, with a p99 of ${valueText(held.p99.median, 'ms')}.`;
 }

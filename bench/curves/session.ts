@@ -9,7 +9,7 @@ import { printError } from '../../src/clients/cli/report-error.js';
 import { ONLY_FILES, usesStandardOutput, writeResult } from '../../src/clients/cli/result-files.js';
 import { paragraph, printAnswer, resultTable, terminalOf } from '../../src/clients/cli/result-text.js';
 import { makeTemporaryDirectory } from '../../src/platform/system/temporary-directory.js';
-import { verdictText } from '../../src/sim/load/verdict.js';
+import { isHindered, verdictText } from '../../src/sim/load/verdict.js';
 import { missingReason } from '../harness/contenders.js';
 import { commitOf, describeMachine, packageVersion } from '../harness/machine.js';
 import { markdownTable, type TextTable } from '../harness/markdown.js';
@@ -19,7 +19,7 @@ import { curvesChart } from './chart.js';
 import { installKubernetes } from './kubernetes-cluster.js';
 import { type Command, COMMANDS, type CurveOptions, readCurveOptions } from './options.js';
 import type { Contender, Path } from './paths.js';
-import { type CurveRun, isHindered, type Observed } from './points.js';
+import type { CurveRun, Observed } from './points.js';
 import { RemoteSubject } from './remote-subject.js';
 import type { Slice } from './slice.js';
 
@@ -55,7 +55,7 @@ const MAX_ATTEMPTS = 3;
 export async function playUnhindered(player: Player, slice: Slice): Promise<Observed> {
   for (let attempt = 1; ; attempt++) {
     const observed = await player.play(slice);
-    if (!isHindered(observed) || attempt === MAX_ATTEMPTS) return observed;
+    if (!isHindered(observed.verdict) || attempt === MAX_ATTEMPTS) return observed;
   }
 }
 

@@ -1,15 +1,24 @@
-/** What a benchmark has found, in one or two sentences. They claim no difference within the noise. */
+/** What a benchmark has found, in a few sentences. They name the size, and no factor that noise or cold code could explain. */
 import { capitalized } from '../../src/base/capitalized.js';
 import { counted } from '../../src/base/counted.js';
+import { boundText } from '../../src/sim/report/shift.js';
+import { COLD_NOTE, WARM_UP_FLAG } from './cold-times.js';
 import { amountText, factorText } from './numbers.js';
-import { ENGINES, sizeText } from './problem.js';
+import { ENGINES, type Scale, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption } from './record.js';
-import { type CaseFigures, gainIn, labelOf, type Row } from './rows.js';
+import {
+  boundsNote,
+  type CaseFigures,
+  gainIn,
+  labelOf,
+  mainSizeOf,
+  type Row,
+  settingText,
+  subjectOf,
+  wasBusy,
+} from './rows.js';
 import { type Gain, isRough } from './spread.js';
-
-function subjectOf({ problem }: CaseFigures, { name }: Row): string {
-  return problem.mainSteps[name] ?? `the step "${name}"`;
-}
+import { sweepAnswer, sweepOf } from './sweep-answer.js';
 
 function costOf({ cells, metric }: Row, contender: number): string {
   return amountText(cells[contender]!.median, metric.unit);
@@ -28,45 +37,80 @@ function agreementOf({ runs }: CaseFigures): string {
 function loneAnswer(figures: CaseFigures, setting: string): string {
   const { problem, runs, mainRows } = figures;
   const at = mainRows[0]!.cells.findIndex((cell) => cell !== null);
-  const clauses = mainRows
-    .filter(({ cells }) => cells[at] !== null)
-    .map((row) => `${subjectOf(figures, row)} takes ${costOf(row, at)}`);
+  const rows = mainRows.filter(({ cells }) => cells[at] !== null);
+  const clauses = rows.map((row) => `${subjectOf(figures, row)} takes ${costOf(row, at)}`);
 
-  const contender = Object.keys(problem.contenders).length > 1 ? `with ${labelOf(runs[at]!)}${setting}, ` : '';
-  return `${capitalized(contender + clauses.join(', and '))}.`;
+  const contender = Object.keys(problem.contenders).length > 1 ? `with ${labelOf(runs[at]!)} ` : '';
+  const cold = rows.some(({ isCold }) => isCold) ? ` ${COLD_NOTE}; ${WARM_UP_FLAG} gives warm ones.` : '';
+  return `${capitalized(`${contender}${setting}, ${clauses.join(', and ')}`)}.${cold}`;
 }
 
-/** The times of the main steps, and how the first two contenders compare in the first of them. */
-export function caseAnswer(figures: CaseFigures): string {
+/** Why the times of two contenders give no factor, and what helps. */
+function doubtAbout(figures: CaseFigures, { kind }: Gain): string {
+  if (figures.mainRows[0]!.isCold) return `${COLD_NOTE}, so add ${WARM_UP_FLAG} for a factor.`;
+  if (kind === 'unknown') return 'That may be noise; --processes 3 takes enough samples to tell.';
+  if (wasBusy(figures)) return 'Other programs loaded the machine; more runs on a quiet one are needed to tell.';
+
+  const processes = figures.runs[0]!.measurements[0]!.processes?.length ?? 1;
+  return `More runs are needed to tell them apart; try --processes ${Math.max(5, 2 * processes)}.`;
+}
+
+function timesAnswer(figures: CaseFigures): string {
   const { problem, runs, mainRows } = figures;
-  const setting = problem.setting === undefined ? '' : ` ${problem.setting}`;
+  const setting = settingText(problem, mainSizeOf(figures));
   const row = mainRows[0]!;
   const gain = gainIn(row);
   if (gain === null) return loneAnswer(figures, setting);
 
   const label = (at: number): string => labelOf(runs[at]!);
   const takes = `${subjectOf(figures, row)} takes`;
-  if (gain.kind === 'less' || gain.kind === 'more') {
+  if (!row.isCold && (gain.kind === 'less' || gain.kind === 'more')) {
     const [fast, slow] = gain.kind === 'less' ? [0, 1] : [1, 0];
     const factor = factorText(Math.max(gain.ratio, 1 / gain.ratio));
-    const claim = `${label(fast)} is ${factor} times as fast as ${label(slow)}${setting}`;
+    const claim = `${label(fast)} is ${factor} times as fast as ${label(slow)} ${setting}`;
     const doubt = isRough(row.cells[0]!, row.cells[1]!) ? ' The times vary widely, so the factor is rough.' : '';
     return `${claim}: ${takes} ${costOf(row, fast)} instead of ${costOf(row, slow)}.${doubt}${agreementOf(figures)}`;
   }
 
-  const times = `${takes} ${costOf(row, 0)} with ${label(0)} and ${costOf(row, 1)} with ${label(1)}`;
-  if (gain.kind === 'noise') return `No difference beyond the noise${setting}: ${times}.${agreementOf(figures)}`;
-  return `${capitalized(times)}${setting}. That may be noise; --processes 3 takes enough samples to tell.`;
+  const times = `${capitalized(setting)}, ${takes} ${costOf(row, 0)} with ${label(0)} and ${costOf(row, 1)} with ${label(1)}.`;
+  const verdict =
+    !row.isCold && gain.kind === 'equal' ? `That is equal ${boundText(gain.bound)}.` : doubtAbout(figures, gain);
+  return `${times} ${verdict}${agreementOf(figures)}`;
 }
 
-function enginesAnswer(cases: readonly CaseFigures[]): string | null {
-  const gains = cases.filter(comparesEngines).flatMap(({ mainRows }) => gainIn(mainRows[0]!) ?? []);
-  if (gains.length === 0) return null;
+/** The times of the main steps, and how the first two contenders compare in the first of them. */
+export function caseAnswer(figures: CaseFigures): string {
+  return timesAnswer(figures) + boundsNote(figures.runs.slice(0, 2), figures.mainRows[0]!.name);
+}
 
-  const ofKind = (kind: Gain['kind']): Gain[] => gains.filter((gain) => gain.kind === kind);
-  const ratios = ofKind('less').map(({ ratio }) => ratio);
+/** Of one problem: `at 200 to 2,000 agents, 40 frameworks`. */
+function sizesText(cases: readonly CaseFigures[], scale: Scale): string {
+  const sizes = cases.map(mainSizeOf);
+  const counts = Object.keys(sizes[0]!).filter((name) => typeof sizes[0]![name] === 'number');
+  if (counts.length === 0 || cases.some(({ problem }) => problem !== cases[0]!.problem)) return `at the ${scale} sizes`;
+
+  const ranges = counts.map((name) => {
+    const values = sizes.map((size) => Number(size[name]));
+    const least = Math.min(...values);
+    const most = Math.max(...values);
+    return `${least === most ? '' : `${least.toLocaleString('en')} to `}${sizeText({ [name]: most })}`;
+  });
+  return `at ${ranges.join(', ')}`;
+}
+
+const OTHER_GAINS: Readonly<Record<Exclude<Gain['kind'], 'less'>, string>> = {
+  more: 'TypeScript is faster',
+  equal: 'they are equal',
+  undecided: 'more runs are needed to tell',
+  unknown: 'the samples are too few to tell',
+};
+
+/** REQUIRES: there is a case, and each has a warm gain. */
+function warmEnginesAnswer(cases: readonly CaseFigures[], scale: Scale, noun: string): string {
+  const gains = cases.map(({ mainRows }) => gainIn(mainRows[0]!)!);
+  const ratios = gains.filter(({ kind }) => kind === 'less').map(({ ratio }) => ratio);
   const range = [...new Set([Math.min(...ratios), Math.max(...ratios)].map(factorText))].join(' to ');
-  const all = counted(gains.length, 'compared case');
+  const all = `${counted(gains.length, noun)}, ${sizesText(cases, scale)}`;
   if (ratios.length === gains.length)
     return `C++ is ${range} times as fast as TypeScript in ${gains.length === 1 ? 'the' : 'all'} ${all}.`;
 
@@ -74,15 +118,29 @@ function enginesAnswer(cases: readonly CaseFigures[]): string | null {
     ratios.length === 0
       ? `C++ is clearly faster than TypeScript in none of ${all}`
       : `C++ is ${range} times as fast as TypeScript in ${ratios.length} of ${all}`;
-  const others = Object.entries({
-    more: 'TypeScript is faster',
-    noise: 'the difference is within the noise',
-    unknown: 'the samples are too few to tell',
-  }).flatMap(([kind, text]) => {
-    const { length } = ofKind(kind as Gain['kind']);
-    return length === 0 ? [] : `in ${length}, ${text}`;
+  const others = Object.entries(OTHER_GAINS).flatMap(([kind, text]) => {
+    const own = gains.filter((gain) => gain.kind === kind);
+    const bounds = own.flatMap((gain) => (gain.kind === 'equal' ? gain.bound : []));
+    const bound = bounds.length === 0 ? '' : ` ${boundText(Math.max(...bounds))}`;
+    return own.length === 0 ? [] : `in ${own.length}, ${text}${bound}`;
   });
   return `${claim}. ${capitalized(others.join('; '))}.`;
+}
+
+/** Null if no case has times of both engines. */
+function enginesAnswer(cases: readonly CaseFigures[], scale: Scale): string | null {
+  const compared = cases.filter((one) => comparesEngines(one) && gainIn(one.mainRows[0]!) !== null);
+  if (compared.length === 0) return null;
+
+  const warm = compared.filter(({ mainRows }) => !mainRows[0]!.isCold);
+  if (warm.length === compared.length) return warmEnginesAnswer(warm, scale, 'compared case');
+
+  const advice = `so add ${WARM_UP_FLAG} to compare the engines`;
+  if (warm.length === 0)
+    return `${COLD_NOTE} in ${counted(compared.length, 'case')} ${sizesText(compared, scale)}, ${advice}.`;
+
+  const cold = `${COLD_NOTE} in ${compared.length - warm.length} more, ${advice} there.`;
+  return `${warmEnginesAnswer(warm, scale, 'warm case')} ${cold}`;
 }
 
 /** The case that speaks for a whole run: the only one, or the first of the overview. */
@@ -91,22 +149,26 @@ export function leadOf(cases: readonly CaseFigures[], isOverview: boolean): Case
   return second === undefined || (isOverview && second.problem !== first!.problem) ? (first ?? null) : null;
 }
 
-function casesAnswer(cases: readonly CaseFigures[], isOverview: boolean): string {
+function casesAnswer(cases: readonly CaseFigures[], record: BenchRecord, isOverview: boolean): string {
   const lead = leadOf(cases, isOverview);
   if (lead !== null) return caseAnswer(lead);
   if (cases.length === 0) return 'No case has figures.';
 
+  const engines = enginesAnswer(cases, record.scale);
+  const sweep = sweepOf(cases, record);
+  if (sweep !== null) return engines === null || sweep.isCold ? sweepAnswer(sweep) : `${sweepAnswer(sweep)} ${engines}`;
+
   const last = cases.at(-1)!;
-  const place = `${last.problem.name} with ${sizeText(last.runs[0]!.size)}`;
-  return enginesAnswer(cases) ?? `${caseAnswer(last)} This is the last of ${cases.length} cases: ${place}.`;
+  return engines ?? `${caseAnswer(last)} This is ${last.problem.name}, the last of ${cases.length} cases.`;
 }
 
 /** Of a whole run. */
-export function overallAnswer(cases: readonly CaseFigures[], { failures }: BenchRecord, isOverview: boolean): string {
+export function overallAnswer(cases: readonly CaseFigures[], record: BenchRecord, isOverview: boolean): string {
+  const { failures } = record;
   const failed = failures.filter((failure) => !isInterruption(failure)).length;
   return [
     ...(failed === 0 ? [] : [`${counted(failed, 'case')} failed.`]),
-    casesAnswer(cases, isOverview),
+    casesAnswer(cases, record, isOverview),
     ...(failures.some(isInterruption) ? ['The run was interrupted before its end.'] : []),
   ].join(' ');
 }

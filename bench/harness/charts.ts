@@ -3,8 +3,8 @@ import type { Bar, BarChart, BarGroup } from '../../src/sim/report/report.js';
 import { amountText } from './numbers.js';
 import { ENGINES, sizeText } from './problem.js';
 import type { RunRecord } from './record.js';
-import { type CaseFigures, gainIn, labelOf, type Row } from './rows.js';
-import { type Gain, gainText } from './spread.js';
+import { type CaseFigures, gainIn, gainTextIn, labelOf, mainSizeOf, type Row } from './rows.js';
+import type { Gain } from './spread.js';
 
 /** An engine has the same color in all charts. */
 function colorOf(run: RunRecord, runs: readonly RunRecord[]): number {
@@ -19,7 +19,7 @@ function keyOf({ runs }: CaseFigures): BarChart['key'] {
 /** A clear gain is named at the first bar. */
 function barsOf({ runs }: CaseFigures, row: Row, divisor = 1): Bar[] {
   const gain = gainIn(row);
-  const remark = gain?.kind === 'less' || gain?.kind === 'more' ? `, ${gainText(gain, row.metric.unit === 'MB')}` : '';
+  const remark = gain?.kind === 'less' || gain?.kind === 'more' ? `, ${gainTextIn(row, gain)}` : '';
 
   return runs.flatMap((run, at) => {
     const cell = row.cells[at];
@@ -33,11 +33,10 @@ function barsOf({ runs }: CaseFigures, row: Row, divisor = 1): Bar[] {
 
 /** The times of the main steps. */
 export function timesChart(figures: CaseFigures): BarChart {
-  const { problem, runs, mainRows } = figures;
+  const { problem, mainRows } = figures;
   const groups = mainRows.map((row) => ({ label: row.name, bars: barsOf(figures, row) }));
   const subject = problem.setting === undefined ? 'Time taken' : `Time taken ${problem.setting}`;
-  const { size } = runs[0]!;
-  const title = `${subject}: ${sizeText(problem.mainSize?.(size) ?? size)}`;
+  const title = `${subject}${mainRows[0]!.isCold ? ', cold' : ''}: ${sizeText(mainSizeOf(figures))}`;
   return { kind: 'bars', title, unit: 'ms', groups, key: keyOf(figures) };
 }
 
@@ -63,20 +62,21 @@ export function growthChart(cases: readonly CaseFigures[]): BarChart {
   return casesChart('Time of a round, per agent', charted);
 }
 
-/** The speed of the first contender as a multiple of the second's. What may be noise has no color. */
+/** The speed of the first contender as a multiple of the second's. Only a clear difference has a color. */
 export function gainsChart({ runs }: CaseFigures, steps: readonly { label: string; row: Row }[]): BarChart {
   const [own, other] = runs.map(labelOf);
   const colors: Record<Gain['kind'], Bar['color']> = {
     less: colorOf(runs[0]!, runs),
     more: colorOf(runs[1]!, runs),
-    noise: 'muted',
+    equal: 'muted',
+    undecided: 'muted',
     unknown: 'muted',
   };
 
   const groups = steps.flatMap(({ label, row }): BarGroup[] => {
     const gain = gainIn(row);
     if (gain === null || row.metric.unit === 'MB' || !Number.isFinite(gain.ratio)) return [];
-    return [{ label, bars: [{ label, value: gain.ratio, text: gainText(gain), color: colors[gain.kind] }] }];
+    return [{ label, bars: [{ label, value: gain.ratio, text: gainTextIn(row, gain), color: colors[gain.kind] }] }];
   });
   const title = `Speed of ${own}, relative to ${other} (dashed line)`;
   return { kind: 'bars', title, unit: '×', groups, key: [], reference: 1 };

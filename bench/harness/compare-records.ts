@@ -13,14 +13,15 @@ import { formatTable, type TerminalSize, wrapWords } from '../../src/clients/cli
 import { timesText } from '../../src/charts/units.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
 import type { Change, Side } from '../../src/sim/report/regression.js';
-import { medianOf, SHIFT_TEXTS, shiftAnswer, type ShiftedFigure, shiftOf } from '../../src/sim/report/shift.js';
+import { shiftAnswer, type ShiftedFigure } from '../../src/sim/report/shift-answer.js';
+import { type BusySide, medianOf, shiftOf, shiftText } from '../../src/sim/report/shift.js';
 import OWN_CLUSTER from '../allocator/own-cluster/scenario.js';
 import { amountText } from './numbers.js';
-import { type Problem, sizeText } from './problem.js';
+import { hasPhases, type Problem, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption, recordFaults, type RunRecord } from './record.js';
-import { hasPhases, inPhase } from './phases.js';
+import { inPhase } from './phases.js';
 import { markedRatio, markedSpread, MARKS_LEGEND } from './report-pipe.js';
-import { labelOf } from './rows.js';
+import { isColdIn, labelOf, sizeOfStep } from './rows.js';
 import { type Estimate, estimate, samplesByProcess, spreadText } from './spread.js';
 import { BUSY_WARNING } from './watched-runner.js';
 
@@ -39,14 +40,16 @@ function readRecord(path: string): BenchRecord {
   return record as BenchRecord;
 }
 
-/** Runs are matched by this text: the names of cases depend on the flags. */
 function titleOf({ problem, contender, size }: RunRecord): string {
   return printableCell(`${problem}, ${contender}: ${sizeText(size)}`);
 }
 
-/** The same case and contender in a record. */
+/** The same case and contender in a record. Sizes are matched, because the names of cases depend on the flags. */
 function counterpart(run: RunRecord, { runs }: BenchRecord): RunRecord | undefined {
-  const matches = runs.filter((one) => titleOf(one) === titleOf(run));
+  const matches = runs.filter(
+    ({ problem, contender, size }) =>
+      problem === run.problem && contender === run.contender && isDeepStrictEqual(size, run.size),
+  );
   return matches.find((one) => one.case === run.case) ?? matches[0];
 }
 
@@ -77,8 +80,7 @@ interface Step {
 interface Pair {
   readonly title: string;
   readonly steps: readonly Step[];
-  /** Other programs loaded the machine during only one side. */
-  readonly isUneven: boolean;
+  readonly busy: BusySide;
 }
 
 const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median }) => median);
@@ -86,16 +88,18 @@ const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median })
 /** Several runs are shown with the spread between them. */
 const summaryOf = (runs: readonly Estimate[]): Estimate => (runs.length === 1 ? runs[0]! : estimate([mediansOf(runs)]));
 
-function shifted({ change, format }: Step, { isUneven }: Pair, figures: number): ShiftedFigure {
+function shifted({ change, format }: Step, { busy }: Pair, figures: number): ShiftedFigure {
   const { title, before, after } = change;
-  return { title, shift: shiftOf(change, figures, isUneven), before: medianOf(before), after: medianOf(after), format };
+  const shift = shiftOf({ ...change, busy }, figures);
+  const runs = Math.min(before.length, after.length);
+  return { title, shift, before: medianOf(before), after: medianOf(after), runs, busy, format };
 }
 
 function tableOf(pair: Pair, figures: number, terminal: TerminalSize): string {
   const rows = pair.steps.map((step) => {
     const { shift, before, after, format } = shifted(step, pair, figures);
     const [ofA, ofB] = [step.before, step.after].map((runs) => spreadText(summaryOf(runs)));
-    return [step.name, format(before), ofA!, format(after), ofB!, timesText(after / before), SHIFT_TEXTS[shift]];
+    return [step.name, format(before), ofA!, format(after), ofB!, timesText(after / before), shiftText(shift)];
   });
   return resultTable(['step', 'A', '', 'B', '', 'B / A', 'B is'], rows, terminal);
 }
@@ -139,6 +143,19 @@ function wasMostlyBusy(runs: readonly RunRecord[]): boolean {
   return runs.filter(({ warnings }) => warnings.includes(BUSY_WARNING)).length > runs.length / 2;
 }
 
+function busySideOf(earlier: readonly RunRecord[], later: readonly RunRecord[]): BusySide {
+  if (wasMostlyBusy(earlier)) return wasMostlyBusy(later) ? 'both' : 'before';
+  return wasMostlyBusy(later) ? 'after' : null;
+}
+
+/** For people: the step, with the size that it ran at. A factor between cold times says little about warm ones. */
+function stepTitle(step: string, runs: readonly RunRecord[], problem: Problem | undefined): string {
+  const run = runs[0]!;
+  const size = sizeText(problem === undefined ? run.size : sizeOfStep(problem, run.size, step));
+  const isCold = runs.some((one) => isColdIn(one, step));
+  return `${isCold ? 'the cold times of ' : ''}"${step}" of ${run.problem} with ${labelOf(run)} at ${size}`;
+}
+
 /** Each case and contender of a side, from the first record that has it. */
 function distinctRuns(side: Side<BenchRecord>): RunRecord[] {
   const records = side.runs.map(({ result }) => result);
@@ -167,6 +184,7 @@ function onlyIn(side: Side<BenchRecord>, other: Side<BenchRecord>): string[] {
 function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, problem: Problem | undefined): Pair {
   const earlier = counterpartsIn(a, run);
   const later = counterpartsIn(b, run);
+  const busy = busySideOf(earlier, later);
 
   const steps = run.measurements.flatMap(({ metric: name }): Step[] => {
     const before = estimatesOf(earlier, name, problem);
@@ -177,18 +195,18 @@ function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, prob
     const shortestAfter = shortestTimes(later, name, problem);
     const change: Change = {
       name: `${titleOf(run)}: ${name}`,
-      title: `"${name}" of ${run.problem} with ${labelOf(run)}`,
+      title: stepTitle(name, [...earlier, ...later], problem),
       better: 'less',
       before: mediansOf(before),
       after: mediansOf(after),
-      wasBusier: wasMostlyBusy(later) && !wasMostlyBusy(earlier),
+      wasBusier: busy === 'after',
       shortest: shortestBefore && shortestAfter && { before: shortestBefore, after: shortestAfter },
     };
     return [
       { name, before, after, change, format: (value) => amountText(value, problem?.metrics[name]?.unit ?? 'ms') },
     ];
   });
-  return { title: titleOf(run), steps, isUneven: wasMostlyBusy(later) !== wasMostlyBusy(earlier) };
+  return { title: titleOf(run), steps, busy };
 }
 
 function faultsOf(a: Side<BenchRecord>, b: Side<BenchRecord>): string[] {

@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import type { EngineCounters } from '../../src/allocator/engine/engine.js';
+import { isColdTime } from './cold-times.js';
 import type { ContenderName, Problem, Scale, Size } from './problem.js';
 import { type RepeatLimits, type Result, Run } from './run.js';
 import { summarize, type Summary, thinned } from './statistics.js';
@@ -17,6 +18,10 @@ export interface Measurement extends Summary {
   readonly samples: readonly number[];
   /** If several processes have measured the step: the samples of each. */
   readonly processes?: readonly (readonly number[])[];
+  /** The times that tables show are from the first runs in a process, in which V8 compiles the code. */
+  readonly isCold?: true;
+  /** The times leave out unfinished work. */
+  readonly isLowerBound?: true;
 }
 
 /** The result of a child process. */
@@ -40,6 +45,11 @@ const REPEAT_LIMITS: Readonly<Record<Scale, RepeatLimits>> = {
   quick: { timeMs: 150, iterations: 8 },
   default: { timeMs: 500, iterations: 32 },
 };
+
+/** A record has only the flags that are set. */
+function flagsOf(isCold: boolean, isLowerBound: boolean): Pick<Measurement, 'isCold' | 'isLowerBound'> {
+  return { ...(isCold ? { isCold } : {}), ...(isLowerBound ? { isLowerBound } : {}) };
+}
 
 /**
  * Runs a case `repeats` times from an empty state, after `warmUps` runs that do not count, in which V8 compiles the
@@ -75,8 +85,16 @@ export async function measureCase(
   const peakMb = peakRssMb();
   run.lastSteps?.();
 
-  const measurements = [...run.timings].map(([metric, { samples, by }]) => {
-    return { metric, by, ...summarize(samples), samples: thinned(samples, SAMPLES_KEPT) };
+  const measurements = [...run.timings].map(([metric, { samples, by }]): Measurement => {
+    const summary = summarize(samples);
+    const isCold = run.timedOnce.has(metric) && isColdTime(problem, summary.median, warmUps, repeats);
+    return {
+      metric,
+      by,
+      ...summary,
+      samples: thinned(samples, SAMPLES_KEPT),
+      ...flagsOf(isCold, run.lowerBounds.has(metric)),
+    };
   });
   return {
     measurements,
@@ -104,6 +122,10 @@ export function mergeOutcomes(outcomes: readonly Outcome[]): Outcome {
       count,
       samples: thinned(processes.flat(), SAMPLES_KEPT),
       processes,
+      ...flagsOf(
+        parts.some(({ isCold }) => isCold),
+        parts.some(({ isLowerBound }) => isLowerBound),
+      ),
     };
   });
   const warnings = [...new Set(outcomes.flatMap((outcome) => outcome.warnings))];

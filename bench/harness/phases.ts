@@ -1,6 +1,5 @@
 /** The cold and the warm times of problems whose repetitions do equal work. */
 import { IN_USE_METRICS } from './in-use.js';
-import type { Problem } from './problem.js';
 import type { RunRecord } from './record.js';
 import { samplesByProcess } from './spread.js';
 import { summarize } from './statistics.js';
@@ -8,10 +7,6 @@ import { summarize } from './statistics.js';
 export type Phase = 'cold' | 'warm';
 
 export const COLD_TITLE = 'Cold: the first time in a new process, before V8 has compiled the code';
-
-export function hasPhases(problem: Problem | undefined): boolean {
-  return problem?.phaseNotes !== undefined;
-}
 
 /** A run with only the first sample of each process, or with the later half. A cluster in use is measured only warm. */
 export function inPhase(run: RunRecord, phase: Phase): RunRecord {

@@ -93,8 +93,8 @@ export interface Definition<S extends Size> {
   readonly mainSteps: Readonly<Record<string, string>>;
   /** Where a difference holds, for the answer: "on a cluster in use". */
   readonly setting?: string;
-  /** The size at which the main steps run, if it is not that of the case. */
-  readonly mainSize?: (size: S) => Size;
+  /** The size of the steps on a cluster in use, if it is not that of the case. */
+  readonly sizeInUse?: (size: S) => Size;
   /** The two contenders that the answer compares; default: the engines, or else the fastest two. */
   readonly compared?: readonly [ContenderName, ContenderName];
   readonly scales: Readonly<Record<Scale, readonly Case<S>[]>>;
@@ -106,6 +106,11 @@ export interface Definition<S extends Size> {
 }
 
 export type Problem = Definition<Size>;
+
+/** Whether its cold and warm times are shown apart. Its repetitions do equal work. */
+export function hasPhases(definition: Problem | undefined): boolean {
+  return definition?.phaseNotes !== undefined;
+}
 
 /** Erases the specific parameter type. */
 export function problem<S extends Size>(definition: Definition<S>): Problem {

@@ -130,6 +130,8 @@ const MEASUREMENT = fields({
   p99: number,
   samples: listOf(number),
   processes: orAbsent(listOf(listOf(number))),
+  isCold: orAbsent((value) => value === true),
+  isLowerBound: orAbsent((value) => value === true),
 });
 
 const RUN: Readonly<Record<string, Check>> = {

@@ -8,15 +8,18 @@ import { gainsChart, growthChart, timesChart } from './charts.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE } from './mesos.js';
 import { digits } from './numbers.js';
-import { COLD_TITLE, hasPhases } from './phases.js';
-import { ENGINES, type Problem, sizeText } from './problem.js';
+import { COLD_TITLE } from './phases.js';
+import { ENGINES, hasPhases, type Problem, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption, type RunRecord } from './record.js';
 import { failureText, verdictText, warningsOf } from './report-text.js';
 import { type CaseFigures, casesIn, figuresOf, hasMesos, labelOf, runsByCase, tableOf } from './rows.js';
+import { sweepChart, sweepOf } from './sweep-answer.js';
 
 const METHOD =
   'Times are medians. The spread is half the range between the quartiles, or between the medians of processes. ' +
-  'A difference is within the noise if these ranges overlap, or if it is below 10 %. ' +
+  'A factor is named if it is at least 1.1, these ranges are apart, and a t-test rules out noise. Times are equal if ' +
+  'the test rules out a larger gap than the one named; otherwise they are undecided. Cold times are from the first runs in a ' +
+  'process, in which V8 compiles the code. ' +
   'A case has figures only if all contenders gave the same results.';
 
 const note = (text: string): Part => ({ kind: 'text', text, tone: 'note' });
@@ -116,8 +119,11 @@ function method(record: BenchRecord, cases: readonly CaseFigures[]): Section {
   return { id: 'method', title: 'Method and machine', parts: [...texts.map(note), factsOf(record)] };
 }
 
-/** Of several cases: the gain of C++ in the main step of each, or else the times of the last. */
-function summaryChart(cases: readonly CaseFigures[]): BarChart | undefined {
+/** Of several cases: the times of a sweep, or the gain of C++ in the main step of each, or else the times of the last. */
+function summaryChart(cases: readonly CaseFigures[], record: BenchRecord): BarChart | undefined {
+  const sweep = sweepOf(cases, record);
+  if (sweep !== null) return sweepChart(sweep);
+
   const compared = cases.filter(comparesEngines);
   if (compared.length === 0) return cases.length === 0 ? undefined : timesChart(cases.at(-1)!);
 
@@ -141,7 +147,7 @@ export function reportHtml(record: BenchRecord, problems: readonly Problem[], is
   return reportPage({
     title: `mete bench · ${problems.length === 1 || isOverview ? problems[0]!.title : `${problems.length} problems`}`,
     answer: overallAnswer(cases, record, isOverview),
-    chart: lead === null ? summaryChart(cases) : timesChart(lead),
+    chart: lead === null ? summaryChart(cases, record) : timesChart(lead),
     sections: [...problems.flatMap((one) => sectionsOf(one, record, lead)), ...budgets(record), method(record, cases)],
   });
 }

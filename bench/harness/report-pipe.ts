@@ -3,6 +3,7 @@
  * name and in a fixed order, one unit for each step, and ratios with marks. People read report-text.ts.
  */
 import { wrapWords } from '../../src/clients/cli/table.js';
+import { isWithinNoise, MIN_SAMPLES } from '../../src/sim/report/estimate.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosFigure, mesosPeakRssMb } from './mesos.js';
 import { digits, duration, shortDuration } from './numbers.js';
@@ -11,7 +12,7 @@ import { type Case, ENGINES, type Metric, type Problem, sizeText } from './probl
 import type { BenchRecord, RunRecord } from './record.js';
 import { verdictText, workLines } from './report-text.js';
 import { casesIn, estimateOf, hasMesos } from './rows.js';
-import { type Estimate, gainOf, spreadText } from './spread.js';
+import { type Estimate, spreadText } from './spread.js';
 
 const LEGEND_WIDTH = 110;
 const SPREAD_WIDTH = 5;
@@ -35,9 +36,10 @@ function times(ratio: number): string {
 
 /** `3.2x`; `~1.2x` if it is within the noise; `?3.2x` if the samples are too few to know. */
 export function markedRatio(of: Estimate, to: Estimate): string {
-  const { ratio, kind } = gainOf(to, of);
+  const ratio = of.median / to.median;
   if (of === to || !Number.isFinite(ratio)) return times(ratio);
-  return `${{ unknown: '?', noise: '~', less: '', more: '' }[kind]}${times(ratio)}`;
+  if (Math.min(of.count, to.count) < MIN_SAMPLES) return `?${times(ratio)}`;
+  return `${ratio === 0 || isWithinNoise(to, of) ? '~' : ''}${times(ratio)}`;
 }
 
 export function markedSpread(...estimates: readonly Estimate[]): string {

@@ -3,8 +3,8 @@ import { paragraph, resultTable } from '../../src/clients/cli/result-text.js';
 import type { TerminalSize } from '../../src/clients/cli/table.js';
 import { caseAnswer, leadOf, overallAnswer } from './answer.js';
 import { digits } from './numbers.js';
-import { COLD_TITLE, hasPhases } from './phases.js';
-import { type Case, type Problem, sizeText } from './problem.js';
+import { COLD_TITLE } from './phases.js';
+import { type Case, hasPhases, type Problem, sizeText } from './problem.js';
 import { type BenchRecord, type Failure, isInterruption, type RunRecord, type Verdict } from './record.js';
 import { type CaseFigures, casesIn, figuresOf, hasMesos, tableOf } from './rows.js';
 
@@ -93,9 +93,9 @@ export function failureText(failure: Failure): string {
 function methodText(cases: readonly CaseFigures[]): string {
   const problems = [...new Set(cases.map(({ problem }) => problem))];
   return [
-    problems.every(hasPhases)
-      ? 'Times are medians, after V8 has compiled the code.'
-      : 'Times are medians. Without --warm-ups they include the time in which V8 compiles the code.',
+    cases.some(({ rows }) => rows.some(({ isCold }) => isCold))
+      ? 'Times are medians. Cold ones are from the first runs in a process, in which V8 compiles the code.'
+      : `Times are medians${problems.every(hasPhases) ? ', after V8 has compiled the code' : ''}.`,
     ...problems.flatMap(({ phaseNotes = [] }) => phaseNotes),
     ...(cases.some(hasMesos) ? ["* Mesos' own benchmarks, from another run on another machine."] : []),
   ].join(' ');

@@ -1,12 +1,14 @@
 /** The figures of one case: a row per step, a cell per contender. Answer, terminal and page share them. */
 import { groupBy } from '../../src/base/group-by.js';
 import { CONTENDERS } from './contenders.js';
+import { IN_USE_METRICS } from './in-use.js';
 import { mesosFigure, mesosPeakRssMb } from './mesos.js';
 import { amountText } from './numbers.js';
-import { hasPhases, inPhase, type Phase } from './phases.js';
-import { type ContenderName, ENGINES, type Metric, type Problem } from './problem.js';
+import { inPhase, type Phase } from './phases.js';
+import { type ContenderName, ENGINES, hasPhases, type Metric, type Problem, type Size, sizeText } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
 import { type Estimate, estimate, type Gain, gainOf, gainText, samplesByProcess, spreadText } from './spread.js';
+import { BUSY_WARNING } from './watched-runner.js';
 
 export interface Row {
   readonly name: string;
@@ -14,6 +16,8 @@ export interface Row {
   /** In the order of the runs; null if a contender does not have the step. */
   readonly cells: readonly (Estimate | null)[];
   readonly mesosMs: number | null;
+  /** A contender was timed while V8 still compiled its code. */
+  readonly isCold: boolean;
 }
 
 export interface CaseFigures {
@@ -28,6 +32,47 @@ export interface CaseFigures {
 export function estimateOf({ measurements }: RunRecord, step: string): Estimate | null {
   const found = measurements.find(({ metric }) => metric === step);
   return found === undefined ? null : { ...estimate(samplesByProcess(found)), median: found.median };
+}
+
+export function isColdIn({ measurements }: RunRecord, step: string): boolean {
+  return measurements.some(({ metric, isCold }) => metric === step && isCold === true);
+}
+
+/** The size that a step of a case runs at. */
+export function sizeOfStep({ sizeInUse }: Problem, size: Size, step: string): Size {
+  return sizeInUse !== undefined && Object.hasOwn(IN_USE_METRICS, step) ? sizeInUse(size) : size;
+}
+
+/** The size that the answer is about. */
+export function mainSizeOf({ problem, runs, mainRows }: CaseFigures): Size {
+  return sizeOfStep(problem, runs[0]!.size, mainRows[0]!.name);
+}
+
+/** `on your cluster (50 agents, 10 roles)`, or `at 50 agents`. '' if there is neither a setting nor a size. */
+export function settingText({ setting }: Problem, size: Size): string {
+  const text = sizeText(size);
+  if (setting === undefined) return text === '' ? '' : `at ${text}`;
+  return text === '' ? setting : `${setting} (${text})`;
+}
+
+/** The subject of "… takes 3 ms". */
+export function subjectOf({ problem }: CaseFigures, { name }: Row): string {
+  return problem.mainSteps[name] ?? `the step "${name}"`;
+}
+
+/** A sentence, with a space before it, if the times of a step leave out unfinished work; otherwise ''. */
+export function boundsNote(runs: readonly RunRecord[], step: string): string {
+  const bounded = runs.filter(({ measurements }) =>
+    measurements.some(({ metric, isLowerBound }) => metric === step && isLowerBound),
+  );
+  if (bounded.length === 0) return '';
+
+  const names = [...new Set(bounded.map(labelOf))].join(' and ');
+  return ` Some work had not finished, so times with ${names} are lower bounds.`;
+}
+
+export function wasBusy({ runs }: CaseFigures): boolean {
+  return runs.some(({ warnings }) => warnings.includes(BUSY_WARNING));
 }
 
 /** The two compared contenders come first. If the problem names none, those that are fastest in its main step do. */
@@ -48,7 +93,9 @@ export function figuresOf(problem: Problem, given: readonly RunRecord[], phase: 
   const rows = Object.entries(problem.metrics).flatMap(([name, metric]): Row[] => {
     const cells = runs.map((run) => estimateOf(run, name));
     if (cells.every((cell) => cell === null)) return [];
-    return [{ name, metric, cells, mesosMs: mesosFigure(problem, runs[0]!.size, name)?.ms ?? null }];
+
+    const mesosMs = mesosFigure(problem, runs[0]!.size, name)?.ms ?? null;
+    return [{ name, metric, cells, mesosMs, isCold: runs.some((run) => isColdIn(run, name)) }];
   });
 
   const main = Object.keys(problem.mainSteps).flatMap((step) => rows.filter(({ name }) => name === step));
@@ -73,6 +120,12 @@ export function labelOf({ contender }: { readonly contender: ContenderName }): s
 /** Of the first contender against the second; null unless both have the step. */
 export function gainIn({ cells: [own, other] }: Row): Gain | null {
   return own && other ? gainOf(own, other) : null;
+}
+
+/** A factor between cold times says so. */
+export function gainTextIn({ metric, isCold }: Row, gain: Gain): string {
+  const isFactor = gain.kind === 'less' || gain.kind === 'more';
+  return `${gainText(gain, metric.unit === 'MB')}${isCold && isFactor ? ', cold' : ''}`;
 }
 
 export function hasMesos({ rows }: CaseFigures): boolean {
@@ -101,7 +154,7 @@ export function tableOf({ problem, runs, rows }: CaseFigures): CaseTable {
     const times = cells.map((cell) => text(cell?.median));
     return {
       row,
-      cells: arrange(name, times, gain === null ? '' : gainText(gain, metric.unit === 'MB'), spread, text(mesosMs)),
+      cells: arrange(name, times, gain === null ? '' : gainTextIn(row, gain), spread, text(mesosMs)),
     };
   });
 

@@ -1,5 +1,6 @@
 /** The spread of samples, and whether a ratio exceeds it. */
 import { type Estimate, estimate, isWithinNoise, MIN_SAMPLES } from '../../src/sim/report/estimate.js';
+import { type Shift, shiftOf, shiftText } from '../../src/sim/report/shift.js';
 import type { Measurement } from './measure-case.js';
 import { factorText } from './numbers.js';
 
@@ -29,25 +30,40 @@ export function spreadText(...estimates: readonly Estimate[]): string {
   return percent > 99 ? '(noisy)' : `±${percent}%`;
 }
 
-/** How one cost compares with another. */
-export interface Gain {
-  /** The other cost divided by this one. */
-  readonly ratio: number;
-  /** `unknown`: the samples are too few to show the noise. */
-  readonly kind: 'less' | 'more' | 'noise' | 'unknown';
-}
+/**
+ * How one cost compares with another. `ratio` is the other cost divided by this one. `undecided`: the samples are too
+ * few for their noise. `unknown`: they are too few to show it.
+ */
+export type Gain = { readonly ratio: number } & (
+  { readonly kind: 'less' | 'more' | 'undecided' | 'unknown' } | Extract<Shift, { kind: 'equal' }>
+);
+
+/**
+ * The gate spreads its chance of a false alarm over its figures, and over many comparisons of growing directories. A
+ * ratio is judged once, so it may take the chance of four: 2 % in each direction.
+ */
+const SHARE_OF_FIGURES = 1 / 4;
 
 export function gainOf(own: Estimate, other: Estimate): Gain {
   const ratio = other.median / own.median;
   if (Math.min(own.count, other.count) < MIN_SAMPLES) return { ratio, kind: 'unknown' };
-  if (isWithinNoise(own, other) || !Number.isFinite(Math.log(ratio))) return { ratio, kind: 'noise' };
+
+  const shift = shiftOf({ better: 'less', before: other.runs, after: own.runs, busy: null }, SHARE_OF_FIGURES);
+  if (shift.kind === 'equal') return { ratio, ...shift };
+
+  // The samples of one process understate the noise, so their usual ranges must be apart, too.
+  const isClear = shift.kind !== 'undecided' && !isWithinNoise(own, other) && Number.isFinite(Math.log(ratio));
+  if (!isClear) return { ratio, kind: 'undecided' };
   return { ratio, kind: ratio > 1 ? 'less' : 'more' };
 }
 
 /** `3.2× as fast`, or why there is no such claim. */
-export function gainText({ ratio, kind }: Gain, isMemory = false): string {
+export function gainText(gain: Gain, isMemory = false): string {
+  if (gain.kind === 'equal') return shiftText(gain);
+
+  const { ratio, kind } = gain;
   if (kind === 'unknown') return 'too few samples';
-  if (kind === 'noise') return 'within noise';
+  if (kind === 'undecided') return kind;
 
   if (isMemory) return `${factorText(1 / ratio)}× the memory`;
   return kind === 'less' ? `${factorText(ratio)}× as fast` : `${factorText(1 / ratio)}× as slow`;

@@ -20,7 +20,7 @@ export interface Plot {
   readonly y: Scale;
   /** The sides that show the ticks of a scale. */
   readonly axes?: readonly (keyof typeof AXES)[];
-  /** Later marks cover earlier ones. */
+  /** Later marks cover earlier ones, but none covers the text of a vertical rule. */
   readonly marks: readonly Mark[];
 }
 
@@ -86,6 +86,10 @@ const GAP = 5;
 
 /** Moves the baseline of a text so that its middle is at the given height. */
 const HALF_TEXT = 4;
+
+/** The texts of rules: the width of a letter in pixels, in the large font of narrow pages, and the height of a row. */
+const LETTER_WIDTH = 9;
+const ROW_EMS = 1.25;
 
 /** In pixels, so that the smallest bar is visible. */
 const MIN_RECT_WIDTH = 1.5;
@@ -177,19 +181,39 @@ function drawRect(rect: Rect, frame: Frame): SvgElement {
   return element('rect', { class: rect.class, fill: rect.fill, x, y, width, height }, element('title', {}, rect.title));
 }
 
+/** The texts of the vertical rules. Each hangs in the highest row in which it covers no other one. */
+function textsOfRules(marks: readonly Mark[], frame: Frame): SvgElement[] {
+  const taken: { readonly row: number; readonly from: number; readonly to: number }[] = [];
+
+  return marks.flatMap((mark) => {
+    if (mark.kind !== 'rule' || mark.axis !== 'x' || mark.text === undefined) return [];
+
+    const x = frame.x(mark.at);
+    const side = x > (frame.left + frame.right) / 2 ? 'left' : 'right';
+    const width = 2 * GAP + LETTER_WIDTH * mark.text.length;
+    const from = side === 'left' ? x - width : x;
+    const to = from + width;
+
+    const covered = new Set(taken.filter((other) => other.from < to && from < other.to).map(({ row }) => row));
+    let row = 0;
+    while (covered.has(row)) row++;
+    taken.push({ row, from, to });
+
+    const dy = row === 0 ? undefined : `${row * ROW_EMS}em`;
+    return element('text', { ...beside(x, side), y: frame.top + GAP, dy, class: 'hangs' }, mark.text);
+  });
+}
+
 function drawRule({ class: name, axis, at, text }: Rule, frame: Frame): SvgElement[] {
-  const label = (place: SvgElement['attributes']): SvgElement[] =>
-    text === undefined ? [] : [element('text', place, text)];
-  if (axis === 'y') {
-    const y = frame.y(at);
-    const line = element('line', { class: name, x1: frame.left, x2: frame.right, y1: y, y2: y });
-    return [line, ...label({ x: frame.right, y: rounded(y - GAP), 'text-anchor': 'end' })];
+  if (axis === 'x') {
+    const x = frame.x(at);
+    return [element('line', { class: name, x1: x, x2: x, y1: frame.top, y2: frame.bottom })];
   }
 
-  const x = frame.x(at);
-  const line = element('line', { class: name, x1: x, x2: x, y1: frame.top, y2: frame.bottom });
-  const side = x > (frame.left + frame.right) / 2 ? 'left' : 'right';
-  return [line, ...label({ ...beside(x, side), y: frame.top + GAP, class: 'hangs' })];
+  const y = frame.y(at);
+  const line = element('line', { class: name, x1: frame.left, x2: frame.right, y1: y, y2: y });
+  if (text === undefined) return [line];
+  return [line, element('text', { x: frame.right, y: rounded(y - GAP), 'text-anchor': 'end' }, text)];
 }
 
 function beside(x: number, side: Text['side']): SvgElement['attributes'] {
@@ -222,5 +246,5 @@ export function plot(spec: Plot): SvgElement {
   const axes = (spec.axes ?? []).flatMap((side) => AXES[side](spec, frame));
   const marks = spec.marks.flatMap((mark) => draw(mark, frame));
   const attributes = { viewBox: `0 0 ${spec.width} ${spec.height}`, role: 'img', 'aria-label': spec.label };
-  return { tag: 'svg', attributes, children: [...axes, ...marks] };
+  return { tag: 'svg', attributes, children: [...axes, ...marks, ...textsOfRules(spec.marks, frame)] };
 }

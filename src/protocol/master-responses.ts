@@ -129,6 +129,8 @@ export interface DemandJson {
   readonly count: number;
   /** Tasks without an offer. */
   readonly waiting: number;
+  /** Both numbers are only upper bounds. */
+  readonly at_most?: boolean;
   readonly constraints?: unknown;
   readonly gang?: boolean;
   readonly near?: string;

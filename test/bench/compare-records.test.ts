@@ -58,12 +58,32 @@ test('the answer comes first, and claims no difference that single runs or the n
   const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => timed(factor * ms));
   assert.match(
     printed(runs(1), runs(1.5)),
-    /^new is worse than old in "count" of toy with C\+\+ \(15 ms instead of 10 ms\)\.\n/,
+    /^new is worse than old in "count" of toy with C\+\+ at 2 things \(1\.50×: 15 ms instead of 10 ms\)\.\n/,
   );
   assert.match(printed(runs(1), runs(0.5)), /^new is better than old/);
-  assert.match(printed(runs(1), runs(1.03)), /^new does not differ from old beyond the noise/);
-  assert.match(printed(timed(9, 10, 11), timed(19, 20, 21)), /^One run cannot tell new from old[^]*may be noise$/);
-  assert.match(printed(runs(1), runs(1.5), 0.2), /^The gate of 20% fails: "count" of toy with C\+\+ is 50% worse/);
+  assert.match(printed(runs(1), runs(1.03)), /^new is equal to old within \d\d%, in 1 figure\.\n/);
+  assert.match(printed(timed(9, 10, 11), timed(19, 20, 21)), /^One run cannot tell new from old[^]*undecided$/);
+  assert.match(
+    printed(runs(1), runs(1.5), 0.2),
+    /^The gate of 20% fails: "count" of toy with C\+\+ at 2 things is 50% worse/,
+  );
+});
+
+test('a doubling that the noise hides needs more runs, and a busy machine is named', () => {
+  const runs = (factor: number) => [8, 10, 12].map((ms) => timed(factor * ms));
+  assert.match(
+    printed(runs(1), runs(2)),
+    /^More runs are needed to tell new from old\. The largest gap so far .*\(2\.00×: 20 ms instead of 10 ms\)\.\n[^]*undecided$/,
+  );
+
+  const busy = runs(2).map((record) => recordOf([{ ...record.runs[0], warnings: [BUSY_WARNING] }]));
+  assert.match(printed(runs(1), busy), /^More runs .* Other programs loaded the machine more during new;/);
+});
+
+test('cases are matched whatever the order of their keys', () => {
+  const sized = (size) => recordOf([{ ...runOf('native', 'small', [10]), size }]);
+  assert.match(gate(sized({ things: 2, kind: 'a' }), 0.2, sized({ kind: 'a', things: 2 })), /^0 passed/);
+  assert.match(gate(sized({ things: 3, kind: 'a' }), 0.2, sized({ kind: 'a', things: 2 })), /^1 .*B lacks/);
 });
 
 test('what only one side has is named, and a new case fails no gate', () => {

@@ -28,8 +28,17 @@ test('a point has the spread of its runs, and the table the rates of the worst a
   });
   const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master'), run(400, 50)];
 
-  assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, { median: 20, low: 10, high: 90, count: 3 });
-  assert.match(summaryAnswer(runs, paths), /: mete held 100 jobs a second in every run, with a p99 of 20 ms\.$/);
+  assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, {
+    median: 20,
+    low: 10,
+    high: 90,
+    count: 3,
+    runs: [10, 90, 20],
+  });
+  assert.match(
+    summaryAnswer(runs, paths),
+    /: mete held 100 jobs a second on 1,000 agents in every run, with a p99 of 20 ms\.$/,
+  );
   assert.match(markdownOf(summaryTable(runs, paths)), /\| 100\/s, 20 ms \(best run: ≥ 400\/s\) \|$/);
   assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 2);
 });
@@ -91,7 +100,7 @@ test('contenders alternate, and a capacity that the generator limits is a lower 
   assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnr'.repeat(2));
   assert.match(
     capacityAnswer(runs, [JOBS]),
-    /^Single stored jobs with TLS: mete starts [\d,]+ jobs a second\. For comparison/,
+    /^Single stored jobs with TLS: mete starts [\d,]+ jobs a second on 1,000 agents\. For comparison/,
   );
   assert.deepEqual(
     markdownOf(capacityTable(runs, [JOBS]))

@@ -67,11 +67,11 @@ test('a ratio is claimed only beyond the noise, and with enough samples', () => 
   const against = (...processes: number[][]): string => gainText(gainOf(steady, estimate(processes)));
   assert.equal(against([30, 31, 33]), '3× as fast');
   assert.equal(against([5, 5, 5]), '2.1× as slow');
-  assert.equal(against([9, 40, 70]), 'within noise');
-  assert.equal(against([11.3, 11.3, 11.3]), 'within noise');
+  assert.equal(against([9, 40, 70]), 'undecided');
+  assert.match(against([11.3, 11.3, 11.3]), /^equal within \d\d%$/);
   assert.equal(against([77]), 'too few samples');
   const slow = [77, 77, 77];
-  assert.equal(against(slow, slow, slow, slow, [10, 10, 10]), 'within noise', 'one process was as fast');
+  assert.equal(against(slow, slow, slow, slow, [10, 10, 10]), 'undecided', 'one process was as fast');
   assert.deepEqual([spreadText(steady), spreadText(estimate([[77]]))], ['±5%', '']);
 });
 
@@ -114,6 +114,16 @@ test('warm-ups run first, and are neither timed nor compared', async () => {
     [[3, 4]],
   );
   assert.deepEqual(results, [{ label: 'is warm', value: 'true' }]);
+});
+
+test('the record marks the times of the first runs in a process as cold', async () => {
+  const isCold = async (repeats: number, warmUps: number) => {
+    const { measurements } = await measureCase(toy, { things: 1 }, 'typescript', 'tiny', repeats, warmUps);
+    assert.deepEqual(recordFaults(recordOf([{ ...runOf('typescript', 'small', [1]), measurements }])), []);
+    return measurements[0]!.isCold;
+  };
+  assert.deepEqual([await isCold(1, 0), await isCold(3, 0)], [true, true]);
+  assert.deepEqual([await isCold(1, 6), await isCold(7, 0)], [undefined, undefined]);
 });
 
 const TWINS: Budget = {

@@ -54,7 +54,7 @@ test('the overview begins with the answer for a cluster in use, and has one tabl
   const text = textOf(overview, recordOf(BOTH));
   assert.match(
     text.replaceAll('\n', ' '),
-    /^C\+\+ is 5 times as fast as TypeScript on a cluster in use: .* 2 µs instead of 10 µs/,
+    /^C\+\+ is 5 times as fast as TypeScript on a cluster in use \(1,000 agents, 100 frameworks\): .* 2 µs instead of 10 µs/,
   );
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
   assert.match(text, /\n {2}add agents +2 µs +10 µs +5× as fast +±10% +905 ms\n/);
@@ -77,7 +77,7 @@ test('as a named problem, the overview also shows the cold times', () => {
 test('without the native engine the table has the other one, and the reason', () => {
   const absent = [{ contender: 'native' as const, reason: 'no compiler' }];
   const text = textOf(overview, recordOf(runsOf(overview, 'typescript', [8, 4]), { absent }));
-  assert.match(text, /^With TypeScript on a cluster in use, a round of offers takes 4 ms/);
+  assert.match(text, /^With TypeScript on a cluster in use \(.*\), a round\sof\soffers\stakes\s4 ms/);
   assert.match(text, /add agents +4 ms +905 ms[^]*not run: native: no compiler/);
 });
 

@@ -50,7 +50,11 @@ test('a sweep has a table for each size and sorter, and a module runs only in Ty
     parts.join(' '),
   );
   assert.deepEqual(titles, ['1 hdrf', '1 asset.mjs', '50 hdrf', '50 asset.mjs']);
-  assert.match(text.split('asset.mjs').at(-1), /\nstep +TypeScript\n[^]*\n {2}round +\d/);
+  assert.match(text, /asset\.mjs\nstep +TypeScript\n[^]*\n {2}round +\d/);
+  assert.match(
+    text.replaceAll('\n', ' '),
+    /Summary: With TypeScript .*\(50 agents.* roleSorter hdrf, and .*asset\.mjs/,
+  );
   assert.equal(offers[0], 'first cycle, of 50');
 });
 

@@ -19,6 +19,17 @@ test('an area without a base reaches down to zero', () => {
   );
 });
 
+test('the texts of close rules stand in rows of their own', () => {
+  const marks = [10, 12, 14, 90].map((at): Mark => ({ kind: 'rule', class: 'm', axis: 'x', at, text: 'an event' }));
+  const svg = plot({ width: 500, height: 100, label: '', x: plainScale(0, 100), y: plainScale(0, 1), marks });
+
+  const texts = svg.children.map(markupOf).filter((markup) => markup.startsWith('<text'));
+  assert.deepEqual(
+    texts.map((text) => /dy="(.*?)"/.exec(text)?.[1]),
+    [undefined, '1.25em', '2.5em', undefined],
+  );
+});
+
 test('in a stepped area each value lasts until the next one', () => {
   assert.match(
     drawn({ kind: 'area', class: 'a', points: POINTS, isStepped: true }),

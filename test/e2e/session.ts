@@ -66,15 +66,12 @@ function withoutDetails(text: string): string {
     .replace(/ $/gm, '');
 }
 
-/** Measurements differ in each run, and so do their units, what is within the noise, and so the answer. */
+/** Measurements differ in each run, and so do their units, what is undecided, and so the answer. */
 export function withoutFigures(text: string): string {
   return text
-    .replace(
-      /^(?:C\+\+ is|TypeScript is|No difference beyond the noise)\b[^]*?Both\smade\sthe\ssame\soffers\.$/m,
-      'answer',
-    )
+    .replace(/^(?:C\+\+ is|TypeScript is|At|On a cluster)\b[^]*?Both\smade\sthe\ssame\soffers\.$/m, 'answer')
     .replace(/^The (?:master held|test fell behind)\b[^]*?\nverdict .+$/m, 'answer\nverdict')
-    .replace(/× as (?:fast|slow)|within noise|\(noisy\)/g, '#')
+    .replace(/× as (?:fast|slow)|undecided|equal within \d+%|\(noisy\)/g, '#')
     .replace(/±?\d[\d.,]*(?: ?(?:[nµm]?s|[kMG]?B|%)(?![a-z]))?/g, '#')
     .replace(/#(?: ?#)*/g, '#');
 }

@@ -21,10 +21,19 @@ test('a module states tasks with and without an executor, with its priority and 
   });
   assert.deepEqual(demand, {
     r: [
-      { resources: { cpus: 1, mem: 96 }, count: 3, priority: 7, durationMs: 500 },
-      { resources: { cpus: 1, mem: 64 }, count: 3, priority: 7, durationMs: 500 },
+      { resources: { cpus: 1, mem: 96 }, count: 3, atMost: true, priority: 7, durationMs: 500 },
+      { resources: { cpus: 1, mem: 64 }, count: 3, atMost: true, priority: 7, durationMs: 500 },
     ],
   });
+});
+
+test('a module with a task for each step states their number once', () => {
+  const state = fakeJob(
+    { task: { resources: { cpus: 1 } }, work: { units: 7, unit: 'items', stepUnits: 1, exact: true } },
+    1,
+  );
+  const stated = moduleDemand(state)['*']!.map(({ count, atMost = false }) => `${count} ${atMost}`);
+  assert.deepEqual(stated, ['7 false', '7 true']);
 });
 
 test('a module states its GPUs and constraints, and launches only on offers that have them', () => {
@@ -34,6 +43,7 @@ test('a module states its GPUs and constraints, and launches only on offers that
   assert.deepEqual(moduleDemand(state)['*']![1], {
     resources: { cpus: 1, mem: 64, gpus: 1 },
     count: 100,
+    atMost: true,
     constraints: { groups: [{ attributeConstraints }] },
   });
 

@@ -59,7 +59,8 @@ export async function untilConnected(master: string, agents: number): Promise<vo
   }
 }
 
-const TICK_MS = 10;
+/** Of the CPU times in /proc. */
+export const TICK_MS = 10;
 
 /** CPU time of a process since its start; NaN without /proc. */
 export function cpuMsOf(pid: number): number {

@@ -1,7 +1,7 @@
 /** CPU time and memory of an agent with its command host and launcher, from /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { TICK_MS } from '../agent-restart/processes.js';
 
-const TICK_MS = 10;
 const KB_PER_MB = 1024;
 
 function read(path: string): string {

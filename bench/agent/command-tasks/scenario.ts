@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Service, startService, untilConnected } from '../agent-restart/processes.js';
+import { type Service, startService, TICK_MS, untilConnected } from '../agent-restart/processes.js';
 import { type Benchmark, mb, ms, problem } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 import { Commands } from './commands.js';
@@ -29,7 +29,7 @@ async function playProgram(run: Run, commands: number, program: string, args: re
   child.stdin.end('true\n'.repeat(commands));
   const [code] = (await once(child, 'exit')) as [number | null];
   run.addSample('command', (performance.now() - startMs) / commands);
-  run.addSample('processor time', (cpuMsWithChildren('self') - beforeMs) / commands);
+  run.addCpuSample('processor time', cpuMsWithChildren('self') - beforeMs, TICK_MS, commands);
   run.report('commands that succeeded', code === 0 ? commands : 'not all');
 }
 
@@ -40,7 +40,7 @@ async function playShort(run: Run, commands: Commands, count: number, cpuMs: () 
   const startMs = performance.now();
   await commands.run('true', count, AT_A_TIME);
   run.addSample('command', (performance.now() - startMs) / count);
-  run.addSample('processor time', (cpuMs() - before.cpuMs) / count);
+  run.addCpuSample('processor time', cpuMs() - before.cpuMs, TICK_MS, count);
   run.report('commands that succeeded', commands.finished - before.finished);
 }
 

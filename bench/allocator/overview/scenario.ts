@@ -167,7 +167,7 @@ export default problem<ClusterSize>({
   },
   mainSteps: IN_USE_MAIN_STEPS,
   setting: 'on a cluster in use',
-  mainSize(size) {
+  sizeInUse(size) {
     const { agents, frameworks } = tenthOf(size);
     return { agents, frameworks };
   },

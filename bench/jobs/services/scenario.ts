@@ -18,7 +18,7 @@ import {
   registration,
   type SimulatedAgent,
 } from '../../../src/sim/workloads/model/simulated-agent.js';
-import { cpuMsOf, POLL_MS, requestJson, startService } from '../../agent/agent-restart/processes.js';
+import { cpuMsOf, POLL_MS, requestJson, startService, TICK_MS } from '../../agent/agent-restart/processes.js';
 import { type Benchmark, ms, problem } from '../../harness/problem.js';
 
 interface ServicesSize extends Record<string, number> {
@@ -90,40 +90,31 @@ const benchmark: Benchmark<ServicesSize> = async (run, size) => {
   const master = await startService('master', ...flags);
   const { address } = master;
   const agents: Connected[] = [];
-  const cpuOf = async (step: () => Promise<void>): Promise<number> => {
+  const timeMaster = async (metric: string, step: () => Promise<void>, operations = 1): Promise<void> => {
     const beforeMs = cpuMsOf(master.pid);
     await step();
-    return cpuMsOf(master.pid) - beforeMs || 0;
+    run.addCpuSample(metric, cpuMsOf(master.pid) - beforeMs, TICK_MS, operations);
   };
   try {
     while (agents.length < instances / perAgent) agents.push(await connectAgent(address, agents.length, perAgent));
-    run.addSample(
-      'array',
-      await cpuOf(async () => {
-        await post(address, 'jobs', { name: 'array', command: 'sleep 0', count: entries });
-        await until(async () => (await sumOf(address, 'succeeded')) === entries, 20 * POLL_MS);
-      }),
-    );
-    run.addSample(
-      'start',
-      await cpuOf(async () => {
-        await submit(address, size);
-        await until(() => agents.every(({ agent }) => acknowledgedOn(agent) === perAgent), 10 * POLL_MS);
-      }),
-    );
+    await timeMaster('array', async () => {
+      await post(address, 'jobs', { name: 'array', command: 'sleep 0', count: entries });
+      await until(async () => (await sumOf(address, 'succeeded')) === entries, 20 * POLL_MS);
+    });
+    await timeMaster('start', async () => {
+      await submit(address, size);
+      await until(() => agents.every(({ agent }) => acknowledgedOn(agent) === perAgent), 10 * POLL_MS);
+    });
     const spare = await connectAgent(address, agents.length, perAgent);
     agents.push(spare);
     if (idleSeconds > 0) await until(async () => (await sumOf(address, 'healthy')) === instances, 1000);
-    run.addSample('idle', (await cpuOf(() => sleep(idleSeconds * 1000))) / (idleSeconds || 1));
+    await timeMaster('idle', () => sleep(idleSeconds * 1000), idleSeconds || 1);
     const lostMs = performance.now();
-    run.addSample(
-      'loss',
-      await cpuOf(async () => {
-        const call = { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value: agents[0]!.agent.id } } };
-        await post(address, 'api/v1', call);
-        await until(() => acknowledgedOn(spare.agent) === perAgent);
-      }),
-    );
+    await timeMaster('loss', async () => {
+      const call = { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value: agents[0]!.agent.id } } };
+      await post(address, 'api/v1', call);
+      await until(() => acknowledgedOn(spare.agent) === perAgent);
+    });
     run.addSample('running again', performance.now() - lostMs);
     run.report('instances that run', await sumOf(address, 'running'));
   } finally {

@@ -4,6 +4,7 @@ import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { Network } from '../../../src/sim/cluster/network.js';
 import { RegistryDisk } from '../../../src/sim/cluster/registry-disk.js';
 import { createWorld } from '../../../src/sim/cluster/world.js';
+import { workMs } from '../../harness/cpu-clock.js';
 import { type Benchmark, problem, us } from '../../harness/problem.js';
 import { comparePeers } from '../slurm/compare.js';
 import { JobCluster } from './job-cluster.js';
@@ -68,14 +69,13 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<Size> {
       cluster.callJobs({ type: 'STOP', name: `job${number}` });
     }
     world.runUntil(world.nowMs + 1000);
-    const before = process.cpuUsage();
+    const beforeMs = workMs();
     for (let i = 0; i < SUBMISSIONS; i++) {
       const startMs = performance.now();
       submit(jobOf(waiting + 3 * SUBMISSIONS + i), PAUSE_MS);
       run.addSample('submission', performance.now() - startMs);
     }
-    const { user, system } = process.cpuUsage(before);
-    run.addSample('mean', (user + system) / 1000 / SUBMISSIONS);
+    run.addSample('mean', (workMs() - beforeMs) / SUBMISSIONS);
     const queued = [...cluster.jobs!.state.jobs.values()].filter(({ ready }) => ready.size > 0);
     run.reportNames(
       'waiting jobs',

@@ -12,7 +12,7 @@ import { readTree } from '../../../src/framework/task/shell/local-tree.js';
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../../../src/clients/cli/jobs/files/store-client.js';
 import { clientAt } from '../../../src/clients/cli/master-client.js';
 import { readResult } from '../../../src/sim/load/result.js';
-import { cpuMsOf, requestJson, type Service, startService } from '../../agent/agent-restart/processes.js';
+import { cpuMsOf, requestJson, type Service, startService, TICK_MS } from '../../agent/agent-restart/processes.js';
 import { type Benchmark, mb, ms, problem } from '../../harness/problem.js';
 import { compiled } from '../../master/cluster/compiled.js';
 
@@ -83,7 +83,7 @@ const benchmark: Benchmark<Size> = async (run, size) => {
       const before = { mb: peakMbOf(master.pid), cpuMs: cpuMsOf(master.pid), atMs: performance.now() };
       await upload(master, data);
       run.addSample('upload', performance.now() - before.atMs);
-      run.addSample('cpu', cpuMsOf(master.pid) - before.cpuMs || 0);
+      run.addCpuSample('cpu', cpuMsOf(master.pid) - before.cpuMs, TICK_MS);
       run.addSample('memory', peakMbOf(master.pid) - before.mb);
     });
 

@@ -6,6 +6,7 @@ import { startService } from '../../agent/agent-restart/processes.js';
 import { installPython, pythonIn } from '../../agent/command-tasks/peers/packages.js';
 import { PythonCluster } from '../../agent/command-tasks/peers/programs.js';
 import { keepRayLocal, ray } from '../../agent/command-tasks/peers/ray.js';
+import { workMs } from '../../harness/cpu-clock.js';
 import { summarize } from '../../harness/statistics.js';
 import work from './work.js';
 
@@ -44,9 +45,9 @@ async function timeOf(act: () => Promise<unknown>): Promise<number> {
 }
 
 function poolOf(run: (given: number | Uint8Array) => Promise<unknown>): Pool {
-  const before = process.cpuUsage();
+  const beforeMs = workMs();
   work(CALIBRATION);
-  const stepsPerMs = (1000 * CALIBRATION) / process.cpuUsage(before).user;
+  const stepsPerMs = CALIBRATION / (workMs() - beforeMs);
   return {
     async inTurn(calls, bytes) {
       const [given, times] = [bytes === 0 ? 0 : Buffer.alloc(bytes, 1), [] as number[]];

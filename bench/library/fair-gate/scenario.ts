@@ -1,5 +1,6 @@
 /** The cost of a job in a FairGate, while many others wait. */
 import { FairGate } from '../../../src/library/gate/fair-gate.js';
+import { startStopwatch } from '../../harness/cpu-clock.js';
 import { problem, us } from '../../harness/problem.js';
 
 /** Jobs at a time, of one cpu each. */
@@ -24,16 +25,12 @@ export default problem<{ jobs: number; tenants: number }>({
     async typescript(run, { jobs, tenants }) {
       const gate = new FairGate({ cpus: CPUS, memMb: 16_000 });
       const names = Array.from({ length: tenants }, (_, i) => `tenant ${i}`);
-      const startCpu = process.cpuUsage();
-      const startMs = performance.now();
+      const elapsedMs = startStopwatch();
       const all = Array.from({ length: jobs }, (_, i) =>
         gate.run(names[i % tenants]!, { cpus: 1, memMb: 300 }, () => Promise.resolve(1)),
       );
       const sum = (await Promise.all(all)).reduce((total, one) => total + one, 0);
-      const wallMs = performance.now() - startMs;
-      const { user, system } = process.cpuUsage(startCpu);
-      // Time in which the process had no processor is not that of the gate.
-      run.addSample('job', Math.min(wallMs, (user + system) / 1000) / jobs);
+      run.addSample('job', elapsedMs() / jobs);
       run.report('jobs', sum);
     },
   },

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cpuMsOf, startService } from '../../agent/agent-restart/processes.js';
+import { cpuMsOf, startService, TICK_MS } from '../../agent/agent-restart/processes.js';
 import type { Run } from '../../harness/run.js';
 import { runToEnd } from './local.js';
 
@@ -21,7 +21,7 @@ async function runAlternating(run: Run, tasks: number, master: string, agentPid:
     const { stats } = await runToEnd({ ...job, checkpoint });
     const which = checkpoint ? '' : ', not checkpointed';
     run.addSample(checkpoint ? 'task, many at once' : `task${which}`, (stats.workSeconds * 1000) / tasks);
-    run.addSample(`agent${which}`, (cpuMsOf(agentPid) - beforeMs) / tasks);
+    run.addCpuSample(`agent${which}`, cpuMsOf(agentPid) - beforeMs, TICK_MS, tasks);
   }
 }
 

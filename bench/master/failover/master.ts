@@ -14,6 +14,7 @@ import type { MasterConfig } from '../../../src/master/core/config.js';
 import { reduceMaster } from '../../../src/master/core/reduce.js';
 import { createMaster } from '../../../src/master/core/create-master.js';
 import type { MasterState } from '../../../src/master/core/state.js';
+import { workMs } from '../../harness/cpu-clock.js';
 
 const START_MS = 1_700_000_000_000;
 const EVENTS_PER_TURN = 512;
@@ -109,10 +110,9 @@ export class BenchMaster {
   }
 
   private measured<T>(part: keyof BenchMaster['spentMs'], step: () => T): T {
-    const before = process.cpuUsage();
+    const beforeMs = workMs();
     const result = step();
-    const { user, system } = process.cpuUsage(before);
-    this.spentMs[part] += (user + system) / 1000;
+    this.spentMs[part] += workMs() - beforeMs;
     return result;
   }
 

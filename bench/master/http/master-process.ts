@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import { startMaster } from '../../../src/daemon/start-master.js';
 import { chooseTransport } from '../../../src/platform/transport/choose-transport.js';
-import { cpuMs } from '../../network/transport/echo-server.js';
+import { cpuMs } from '../../harness/cpu-clock.js';
 
 const SCRIPT = fileURLToPath(import.meta.url);
 

@@ -16,6 +16,7 @@ import type { MessageOf } from '../../../src/protocol/messages/messages.js';
 import { eventFromProtobuf, eventToProtobuf } from '../../../src/protocol/protobuf/calls.js';
 import type { OfferId } from '../../../src/protocol/schema/schema.js';
 import { eventFromV1, printEventV1 } from '../../../src/protocol/v1/calls.js';
+import { cpuTickMs } from '../../harness/cpu-clock.js';
 import { offersMessage } from '../../network/codec/messages.js';
 import { engineFactory } from '../../harness/contenders.js';
 import { type Metric, ms, problem, us } from '../../harness/problem.js';
@@ -139,7 +140,7 @@ async function subscriptions(run: Run, count: number): Promise<void> {
       return subscribe({ port: master.port, name: `framework ${i}`, form: 'json', onEvent, onFailure });
     });
     const frameworks = await Promise.all(all);
-    run.addSample('subscription', ((await master.cpuMs()) - beforeMs) / count);
+    run.addCpuSample('subscription', (await master.cpuMs()) - beforeMs, cpuTickMs(), count);
     run.report('subscribed', new Set(frameworks.map(({ id }) => id)).size);
     for (const framework of frameworks) framework.close();
   } finally {
@@ -177,7 +178,7 @@ async function tasks(run: Run, form: Form, count: number): Promise<void> {
         );
       }
     });
-    run.addSample(`task, ${form}`, ((await master.cpuMs()) - beforeMs) / count);
+    run.addCpuSample(`task, ${form}`, (await master.cpuMs()) - beforeMs, cpuTickMs(), count);
     run.report(`tasks that ended, ${form}`, ended);
   } finally {
     for (const one of open) one.close();

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuMsOf, startService } from '../../agent/agent-restart/processes.js';
+import { cpuMsOf, startService, TICK_MS } from '../../agent/agent-restart/processes.js';
 import { type Benchmark, ms, problem } from '../../harness/problem.js';
 import { Peers } from './peers.js';
 
@@ -42,7 +42,7 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<PlaceSize> {
         run.addSample(round === 0 ? 'first launched' : 'launched', performance.now() - startMs);
         await peers.until(({ running }) => running === (round + 1) * tasks);
         if (round > 0) run.addSample('running', performance.now() - startMs);
-        if (round > 0) run.addSample('master', cpuMsOf(master.pid) - cpuMs || 0);
+        if (round > 0) run.addCpuSample('master', cpuMsOf(master.pid) - cpuMs, TICK_MS);
         await peers.finishTasks();
       }
       run.report('tasks', JSON.stringify(peers.counts));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import { TaskHistory } from '../../../src/master/shell/history/history.js';
 import { UsageReader } from '../../../src/master/shell/history/usage.js';
+import { cpuMs, cpuTickMs, workMs } from '../../harness/cpu-clock.js';
 import { BenchMaster } from '../failover/master.js';
 import { type Benchmark, problem, us } from '../../harness/problem.js';
 import { SimulatedPeers } from '../task-life/simulated-peers.js';
@@ -20,11 +21,6 @@ const SAMPLES = 5;
 const DAY_MS = 86_400_000;
 
 /** Of all threads, so writes count. */
-function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-}
-
 async function cpuMsOf(work: () => Promise<unknown>): Promise<number> {
   const before = cpuMs();
   await work();
@@ -38,9 +34,9 @@ class RecordingMaster extends BenchMaster {
   override endTurn(): void {
     super.endTurn();
     if (this.state.endedTasks?.length === 0) return;
-    const before = cpuMs();
+    const before = workMs();
     this.history?.take();
-    this.recordMs += cpuMs() - before;
+    this.recordMs += workMs() - before;
   }
 }
 
@@ -76,12 +72,12 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<HistorySize> {
         if (sample < 0) continue;
         run.addSample('master', (spentMs() - masterMs) / tasks);
         run.addSample('record', (master.recordMs - recordMs) / tasks);
-        run.addSample('write', writeMs / tasks);
-        run.addSample('query', queryMs / peers.finished);
+        run.addCpuSample('write', writeMs, cpuTickMs(), tasks);
+        run.addCpuSample('query', queryMs, cpuTickMs(), peers.finished);
       }
       run.report('bytes of a task', Math.round(history.metrics()['history/bytes']! / peers.finished));
       master.nowMs += 2 * DAY_MS;
-      run.addSample('totals', (await cpuMsOf(() => history.maintain())) / peers.finished);
+      run.addCpuSample('totals', await cpuMsOf(() => history.maintain()), cpuTickMs(), peers.finished);
       const { total } = await (await sumByJob(history))[0].result();
       run.report('tasks in the totals', total.tasks >= peers.finished ? 'all' : 'not all');
     } finally {

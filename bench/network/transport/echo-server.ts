@@ -7,6 +7,7 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { chooseTransport, type TransportChoice } from '../../../src/platform/transport/choose-transport.js';
 import type { ListenOptions, TransportLimits } from '../../../src/platform/transport/transport.js';
+import { cpuMs } from '../../harness/cpu-clock.js';
 
 const SCRIPT = fileURLToPath(import.meta.url);
 const HOST = '127.0.0.1';
@@ -26,12 +27,6 @@ export interface EchoServer {
   /** CPU time of the process in milliseconds. */
   cpuMs(): Promise<number>;
   close(): void;
-}
-
-/** CPU time of this process in milliseconds. */
-export function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 /** Starts the server process. */

@@ -5,10 +5,11 @@
  */
 import type { Link } from '../../../src/base/link.js';
 import { chooseTransport } from '../../../src/platform/transport/choose-transport.js';
+import { cpuMs, cpuTickMs } from '../../harness/cpu-clock.js';
 import { memoryTransport } from './memory-transport.js';
 import { linkUrl, type Transport } from '../../../src/platform/transport/transport.js';
 import { type Benchmark, ns, problem, type TransportContender } from '../../harness/problem.js';
-import { cpuMs, ECHO, type EchoServer, LIMITS, startEchoServer } from './echo-server.js';
+import { ECHO, type EchoServer, LIMITS, startEchoServer } from './echo-server.js';
 
 const MESSAGE_BYTES = 100;
 const SAMPLES = 7;
@@ -104,8 +105,8 @@ function runOver(name: TransportContender): Benchmark<LinksSize> {
       const ours = cpuMs() - before.ours;
       const theirs = (await server.cpuMs()) - before.theirs;
       run.addSample('message', wallMs / messages);
-      run.addSample('cpu', (ours + theirs) / messages);
-      if (name !== 'memory') run.addSample('server cpu', theirs / messages);
+      run.addCpuSample('cpu', ours + theirs, cpuTickMs(), messages);
+      if (name !== 'memory') run.addCpuSample('server cpu', theirs, cpuTickMs(), messages);
     }
     run.report('bytes that came back', clients.bytes);
     clients.close();

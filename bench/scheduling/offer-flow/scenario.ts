@@ -30,13 +30,14 @@ function mean(values: readonly number[]): number {
 
 function under(offerFlow: OfferFlow, behavior?: OfferBehavior): Benchmark<Cluster> {
   return (run, size) => {
-    const byKind = run.once('simulation', () => measureWaits(size, offerFlow, behavior));
+    const { byKind, haveAllStarted } = run.once('simulation', () => measureWaits(size, offerFlow, behavior));
     const waits = byKind.flat().sort((a, b) => a - b);
 
     run.addSample('mean wait', mean(waits));
     run.addSample('median wait', waits[waits.length >> 1]!);
     run.addSample('p99 wait', waits[Math.floor(0.99 * waits.length)]!);
     run.addSample('worst kind', Math.max(...byKind.map(mean)));
+    if (!haveAllStarted) run.lowerBounds.add('mean wait').add('p99 wait').add('worst kind');
     run.report('tasks', waits.length);
   };
 }

@@ -63,7 +63,11 @@ function jobsOf(
  * The wait of each task, in a list for each kind of framework. A task that has not started at the end counts with its
  * wait so far. `behavior` replaces the habits of all frameworks.
  */
-export function measureWaits(cluster: Cluster, offerFlow: OfferFlow, behavior?: OfferBehavior): number[][] {
+export function measureWaits(
+  cluster: Cluster,
+  offerFlow: OfferFlow,
+  behavior?: OfferBehavior,
+): { byKind: number[][]; haveAllStarted: boolean } {
   const kinds = kindsOf(cluster.mix);
   const jobs = jobsOf(cluster, kinds);
   const starts = jobs.map((): number[] => []);
@@ -93,5 +97,8 @@ export function measureWaits(cluster: Cluster, offerFlow: OfferFlow, behavior?: 
 
   const waitsOf = ({ job, count, atMs }: TaskBatch): number[] =>
     Array.from({ length: count }, (_, i) => (starts[job]![i] ?? endMs) - atMs);
-  return [...groupBy(jobs, ({ framework }) => kinds[framework]).values()].map((ofKind) => ofKind.flatMap(waitsOf));
+  const byKind = [...groupBy(jobs, ({ framework }) => kinds[framework]).values()].map((ofKind) =>
+    ofKind.flatMap(waitsOf),
+  );
+  return { byKind, haveAllStarted: jobs.every(({ job, count }) => starts[job]!.length >= count) };
 }

@@ -13,8 +13,8 @@ import { checkDemand, type CompileConstraints } from './demand-checks.js';
 import type { DemandRequest } from '../model.js';
 
 export function requestFromMessage(request: DemandRequestMessage, field = 'request'): DemandRequest {
-  // The name is dropped here, because only the master's preemption uses it.
-  const { resources, count = 1, constraints, name: _name, ...more } = request;
+  // Two fields are dropped here, because only the master's preemption and views use them.
+  const { resources, count = 1, constraints, name: _name, atMost: _atMost, ...more } = request;
   return {
     resources: quantitiesFromRecord(resources, `${field}.resources`),
     count,

@@ -10,6 +10,7 @@ import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { explainTls } from '../../platform/tls/tls-errors.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
+import { hintAtOwnAddress } from './reach-master.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
@@ -267,12 +268,12 @@ async function request(address: string, path: string, options: RequestOptions, b
       facts: { kind: 'NO_LEADER' },
     });
   };
-  const failure = (error: unknown): MeteError => {
+  const failure = (error: unknown, ofAddress: string | null = null): MeteError => {
     cancel?.throwIfAborted();
     const cause = error instanceof Error ? (error.cause ?? error) : error;
     const reason = `no response from a master (${cause instanceof Error ? cause.message : String(cause)})`;
     const ofTls = cause instanceof Error && tls !== null ? explainTls(cause, 'server')?.hint : undefined;
-    const hint = ofTls ?? (deadline.signal.aborted ? SILENT_HINT : undefined);
+    const hint = ofAddress ?? ofTls ?? (deadline.signal.aborted ? SILENT_HINT : undefined);
     if (hint === undefined) return unavailable(reason, error);
     return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
   };
@@ -294,7 +295,8 @@ async function request(address: string, path: string, options: RequestOptions, b
     response = await sendRequest(tls, url, { headers, ...call, signal, server: 'master' });
     text = response.ok && read !== undefined ? '' : await textOf(response, deadline);
   } catch (error) {
-    const failed = failure(error);
+    const isRefused = (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' && flagName.startsWith('--');
+    const failed = failure(error, isRefused ? await hintAtOwnAddress(address) : null);
     // The others name a dead leader until its session has expired.
     const wasLeader = redirects > 0 || isElected;
     throw wasLeader && mayRepeat(error, body, deadline) ? leaderless(failed.reason) : failed;

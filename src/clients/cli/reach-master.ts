@@ -3,6 +3,7 @@
  * seconds; a starting master is retried.
  */
 import { connect } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { MeteError } from '../../base/errors.js';
 import { type EnsembleServer, printServer } from '../../base/ensemble-url.js';
 import { type Masters, parseMasters } from '../../framework/driver/shell/master-source.js';
@@ -13,18 +14,40 @@ const PAUSE_MS = 100;
 /** Connection timeout. After it the client tries the address, with its own timeout. */
 const CONNECT_MS = 1_000;
 
-/** The reason why a connection is refused; null if it is accepted or times out. */
-function refusalOf({ host, port }: EnsembleServer): Promise<string | null> {
+const ACCEPTED = 'accepted';
+const TIMED_OUT = 'timed out';
+
+/** One of these two, or the reason why the connection is refused. */
+function tryConnection({ host, port }: EnsembleServer): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: CONNECT_MS });
-    const settle = (refusal: string | null): void => {
+    const settle = (outcome: string): void => {
       socket.destroy();
-      resolve(refusal);
+      resolve(outcome);
     };
-    socket.once('connect', () => settle(null));
-    socket.once('timeout', () => settle(null));
+    socket.once('connect', () => settle(ACCEPTED));
+    socket.once('timeout', () => settle(TIMED_OUT));
     socket.once('error', (error: NodeJS.ErrnoException) => settle(error.code ?? error.message));
   });
+}
+
+/**
+ * A master that was started with `--ip` does not listen on the loopback address. Returns a hint if `address` is that
+ * one, and its port is open on another address of this machine.
+ */
+export async function hintAtOwnAddress(address: string): Promise<string | null> {
+  const [, port] = /^(?:127\.0\.0\.1|localhost):(\d+)$/.exec(address) ?? [];
+  if (port === undefined) return null;
+
+  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(({ family }) => family === 'IPv4'));
+  const servers = own
+    .filter((one) => one.address !== '127.0.0.1')
+    .map((one) => ({ host: one.address, port: Number(port) }));
+  const outcomes = await Promise.all(servers.map(tryConnection));
+  const open = servers[outcomes.indexOf(ACCEPTED)];
+  return open === undefined
+    ? null
+    : `this machine listens on ${printServer(open)}; set --master or METE_MASTER to that`;
 }
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -41,15 +64,18 @@ export async function reachMaster(masters: Masters, retryMs = RETRY_MS, signal?:
   if (place.type === 'election') return;
   const endMs = performance.now() + retryMs;
   for (;;) {
-    const refusals = await Promise.all(place.addresses.map(refusalOf));
-    const [first = null] = refusals;
-    if (first === null || refusals.includes(null) || signal?.aborted === true) return;
+    const outcomes = await Promise.all(place.addresses.map(tryConnection));
+    const [first = ACCEPTED] = outcomes;
+    if ([first, ...outcomes].some((one) => one === ACCEPTED || one === TIMED_OUT) || signal?.aborted === true) return;
     if (performance.now() >= endMs) {
+      const value = place.addresses.map(printServer).join(',');
       throw new MeteError('UNAVAILABLE', {
         field: '--master',
-        value: place.addresses.map(printServer).join(','),
+        value,
         reason: REASONS[first] ?? first,
-        hint: 'start a master (mete up), set --master, or wait longer with --connect-timeout',
+        hint:
+          (await hintAtOwnAddress(value)) ??
+          'start a master (mete up), set --master, or wait longer with --connect-timeout',
       });
     }
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

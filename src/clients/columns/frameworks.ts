@@ -63,10 +63,10 @@ function isList(tasks: FrameworkRow['tasks']): tasks is readonly unknown[] {
   return Array.isArray(tasks);
 }
 
-/** `5 tasks of cpus:1; mem:64`, for the tasks that wait; the number of further requests follows. */
+/** `5 tasks of cpus:1; mem:64`, for the tasks that wait, if their number is known; the number of further requests follows. */
 export function demandText(demand: readonly DemandJson[]): string {
   const [first, ...others] = demand.filter(({ waiting }) => waiting > 0);
   if (first === undefined) return '';
-  const tasks = `${counted(first.waiting, 'task')} of ${resourceText(first.resources)}`;
+  const tasks = `${first.at_most === true ? 'tasks' : counted(first.waiting, 'task')} of ${resourceText(first.resources)}`;
   return others.length === 0 ? tasks : `${tasks}, and ${counted(others.length, 'other request')}`;
 }

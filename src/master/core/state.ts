@@ -52,6 +52,8 @@ export interface Framework {
   offerConstraints: OfferConstraintsMessage | null;
   /** The roles in which the framework has stated its demand, that is, told the master which tasks it wants to run. */
   readonly demandRoles: Set<string>;
+  /** By role: the positions of the stated requests whose count is only an upper bound. */
+  readonly upperBounds: Map<string, readonly number[]>;
   /** Whether the framework submits its work as a queue of requests, as job controllers do. */
   usesQueue: boolean;
   /** The new time limit of each job whose limit was changed after its tasks had started. The key is the job's name. */

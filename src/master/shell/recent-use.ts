@@ -63,13 +63,23 @@ function isWaiting(state: MasterState, framework: Framework): boolean {
   return [...roles].some((role) => !suppressedRoles.has(role) && !isMet(role));
 }
 
+/** Tasks that a framework waits for in a role. An upper bound says nothing about their number. */
+function waitingIn({ allocator }: MasterState, { id, upperBounds }: Framework, role: string): number {
+  const client = { frameworkId: id, role };
+  const bounds = upperBounds.get(role);
+  if (bounds === undefined) return allocator.queue.wantedTasks(client) ?? 0;
+
+  const requests = allocator.queue.demand(client, undefined).requests ?? [];
+  return sumOf(requests.map(({ wanted }, at) => (bounds.includes(at) ? 0 : wanted)));
+}
+
 /** Tasks that frameworks have stated to wait for. */
 function waitingTasks(state: MasterState): number {
   let sum = 0;
   for (const framework of state.frameworks.values()) {
     for (const role of framework.demandRoles) {
       if (framework.suppressedRoles.has(role)) continue;
-      sum += state.allocator.queue.wantedTasks({ frameworkId: framework.id, role }) ?? 0;
+      sum += waitingIn(state, framework, role);
     }
   }
   return sum;

@@ -19,18 +19,26 @@ import {
   text,
 } from '../schema/schema.js';
 
+const requestFields = {
+  resources: quantities,
+  count: optional(integer('Number of such tasks, at least 1; default 1.')),
+  constraints: optional(roleConstraints),
+  agentId: optional(agentId),
+  gang: optional(flag('All of these tasks are launched together, or none.')),
+  near: optional(text('With gang: all on agents with the same value of this attribute, such as `rack`.')),
+  priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
+  durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
+  id: since(3, optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.'))),
+  name: since(3, optional(text('The work that waits, such as a job. The statuses of preempted tasks name it.'))),
+};
+
 export const demandRequest = object(
   {
-    resources: quantities,
-    count: optional(integer('Number of such tasks, at least 1; default 1.')),
-    constraints: optional(roleConstraints),
-    agentId: optional(agentId),
-    gang: optional(flag('All of these tasks are launched together, or none.')),
-    near: optional(text('With gang: all on agents with the same value of this attribute, such as `rack`.')),
-    priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
-    durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
-    id: since(3, optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.'))),
-    name: since(3, optional(text('The work that waits, such as a job. The statuses of preempted tasks name it.'))),
+    ...requestFields,
+    atMost: since(
+      10,
+      optional(flag('Fewer tasks may be needed. It gets the same offers, but is not counted as waiting tasks.')),
+    ),
   },
   'Equal tasks that a framework waits for. Ranges and sets, such as ports, count by the number of their items.',
 );
@@ -57,7 +65,7 @@ const layout = object(
 
 const queuedRequest = object(
   {
-    ...demandRequest.properties,
+    ...requestFields,
     role: text('Role.'),
     id: text('Unique in the role. Its offers have it as `request`, and its tasks are named `ID.N`.'),
     count: integer('Number of tasks that wait, with those in unanswered offers; may be 0.'),

@@ -1,22 +1,22 @@
 /** What a load test has found, in one or two sentences. */
-import { capitalized } from '../../base/capitalized.js';
 import { valueText } from '../../charts/units.js';
 import { countAgents } from '../workloads/model/amounts.js';
 import { figureTitle } from './figure-titles.js';
 import { FIGURE_NAMES, type Row } from './figures.js';
 import { JOB_FIGURES, type JobFigure } from './jobs/job-figures.js';
+import { lackText } from './lack-advice.js';
 import { agentGroupsOf } from './mixed-workload.js';
 import { parseObjective } from './objective.js';
 import { firstFailure, heldRate, heldStep, lacksSamples } from './ramp.js';
 import type { LoadResult, Step } from './result.js';
-import { hasSteadyRate, loadKindOf, longestTaskMs } from './scenarios.js';
-import { DISTORTION_TEXTS, isLimited, lackText, OUTCOME_TEXTS, USUAL_LIMIT, type Verdict } from './verdict.js';
+import { hasSteadyRate, loadKindOf } from './scenarios.js';
+import { DISTORTION_TEXTS, isHindered, isLimited, OUTCOME_TEXTS, USUAL_LIMIT, type Verdict } from './verdict.js';
 
 function rateText(perSecond: number | undefined, noun = 'tasks'): string {
   return `${valueText(perSecond ?? NaN, '')} ${noun} a second`;
 }
 
-function agentsText({ setup }: LoadResult): string {
+export function agentsText({ setup }: LoadResult): string {
   const agents = countAgents(agentGroupsOf(setup.parameters));
   return `${valueText(agents, '')} ${agents === 1 ? 'agent' : 'agents'}`;
 }
@@ -46,7 +46,8 @@ function delaySentence(figures: Row, verdict: Verdict | undefined, isBound = fal
   const [p50, p99] = [latency.p50, latency.p99].map((ms) => valueText(ms, 'ms'));
   const distortion = verdict?.distortion;
   const cause = distortion === undefined || distortion === verdict?.outcome ? '' : `; ${DISTORTION_TEXTS[distortion]}`;
-  return ` A task was delayed by ${isBound ? 'at least ' : ''}${p50} in the median, and by ${p99} at p99${cause}.`;
+  const least = isBound ? 'at least ' : '';
+  return ` A task was delayed by ${least}${p50} in the median, and by ${least}${p99} at p99${cause}.`;
 }
 
 /** Why a step or a run of a search has failed. */
@@ -59,6 +60,11 @@ function failureReason({ verdict, figures }: Step, limit: string): string {
   const [value, most] = [figures[figure]!, bound].map((one) => valueText(one, FIGURE_NAMES.get(figure)!.unit));
   const cause = verdict?.distortion === undefined ? '' : `; ${DISTORTION_TEXTS[verdict.distortion]}`;
   return `${figureTitle(figure)} was ${value}, and its limit is ${most}${cause}`;
+}
+
+/** Whether a step has failed because of the load generator or the machine. */
+function isLowerBound({ verdict }: Step): boolean {
+  return verdict !== undefined && (isLimited(verdict) ? isHindered(verdict) : verdict.distortion !== undefined);
 }
 
 /** Of a search or a growing rate. */
@@ -74,14 +80,13 @@ function highestRateAnswer(result: LoadResult, limit: string): string {
   const p99 = latencyOf(held.figures)?.p99;
   const delay = p99 === undefined ? '' : `, with a p99 delay of ${valueText(p99, 'ms')}`;
   const found = `${rateText(heldRate(result)!)} on ${agentsText(result)}${delay}`;
-  return failed === null
-    ? `The master held ${found}. The search ended before it found a limit.`
-    : `The master held up to ${found}.${above}`;
+  if (failed === null) return `The master held at least ${found}. The search ended before it found a limit.`;
+  return `The master held ${isLowerBound(failed) ? 'at least' : 'up to'} ${found}.${above}`;
 }
 
 /** Of a scenario that measures something other than a rate; null for the others. */
 function ownAnswer(result: LoadResult): string | null {
-  const { marks, reads = [], jobs = {}, steady, setup } = result;
+  const { marks, reads = [], jobs = {}, steady, setup, verdict } = result;
   const [killed, ...later] = marks;
   if (killed !== undefined) {
     const events = later.map(({ atMs, text }) => `${text} after ${valueText(atMs - killed.atMs, 'ms')}`);
@@ -91,17 +96,22 @@ function ownAnswer(result: LoadResult): string | null {
   const [slowest] = reads.filter(({ ms }) => ms !== undefined).sort((a, b) => b.longestWaitMs - a.longestWaitMs);
   if (slowest !== undefined) {
     const { name, longestWaitMs, ms } = slowest;
-    return `Of all reads, ${name} delays tasks most: by up to ${valueText(longestWaitMs, 'ms')}. It takes ${valueText(ms!, 'ms')}.`;
+    return `Of all reads on ${agentsText(result)}, ${name} delays tasks most: by up to ${valueText(longestWaitMs, 'ms')}. It takes ${valueText(ms!, 'ms')}.`;
   }
 
   const times = Object.entries(JOB_FIGURES).flatMap(([name, { subject }]) => {
     const value = jobs[name as JobFigure];
     return value === undefined || subject === null ? [] : `${subject} takes ${valueText(value, 'ms')}`;
   });
-  if (times.length > 0) return `${capitalized(times.join('; '))}.`;
+  if (times.length > 0) return `On ${agentsText(result)}, ${times.join('; ')}.`;
 
   const isSubmitting = loadKindOf(setup) === 'requests' && (steady['jobsPerSecond'] ?? 0) > 0;
-  return isSubmitting ? `The master accepted ${rateText(steady['jobsPerSecond'], 'jobs')}.` : null;
+  if (!isSubmitting) return null;
+
+  const accepted = `The master of ${agentsText(result)} accepted ${rateText(steady['jobsPerSecond'], 'jobs')}`;
+  return verdict !== undefined && isHindered(verdict)
+    ? `${accepted}, a lower bound: the test was ${OUTCOME_TEXTS[verdict.outcome]}.`
+    : `${accepted}.`;
 }
 
 function rateAnswer(result: LoadResult): string {
@@ -123,8 +133,7 @@ function rateAnswer(result: LoadResult): string {
   if (makespanMs !== undefined) {
     return `All ${valueText(counts.ended, '')} tasks ended after ${valueText(makespanMs, 'ms')} on ${agentsText(result)}${limit}.${delay}${away}`;
   }
-  if (verdict?.lacks !== undefined)
-    return `No verdict: ${lackText(verdict.lacks, '--duration', longestTaskMs(setup))}.`;
+  if (verdict?.lacks !== undefined) return `No verdict: ${lackText(verdict.lacks, result)}.`;
   if (steady['launchesPerSecond'] === undefined) return 'Nothing was measured.';
   return `${started}${limit}.${delay}${away}`;
 }

@@ -2,12 +2,13 @@
 import { timesText, valueText } from '../../charts/units.js';
 import type { Side } from '../report/regression.js';
 import type { BarChart, Bar, LineChart, Part, Report } from '../report/report.js';
-import { medianOf, type Shift, SHIFT_TEXTS, shiftAnswer, type ShiftedFigure, shiftOf } from '../report/shift.js';
-import { faultOf } from './answer.js';
+import { shiftAnswer, type ShiftedFigure } from '../report/shift-answer.js';
+import { medianOf, type Shift, shiftOf, shiftText } from '../report/shift.js';
+import { agentsText, faultOf } from './answer.js';
 import { comparedRows, differences, faults, titleOf } from './comparison.js';
 import { FIGURE_NAMES, type FigureRow } from './figures.js';
 import { pointsOf } from './load-report.js';
-import { isMainFigure, isUneven, otherWork } from './regressions.js';
+import { busySideOf, isMainFigure, otherWork } from './regressions.js';
 import type { LoadResult } from './result.js';
 import { isLimited, OUTCOME_TEXTS } from './verdict.js';
 
@@ -29,15 +30,18 @@ export function medianRows(sides: readonly Tests[]): MedianRow[] {
   return rows.map((row) => {
     const isMain = mainRows.includes(row);
     const samples = sides.map(({ runs }) => runs.flatMap((run) => row.values[all.indexOf(run)] ?? []));
-    const shifts = samples.map((after, at) => {
+    const shifts = samples.map((after, at): Shift | null => {
       const { better } = row;
       const before = samples[0]!;
       const fewest = Math.min(before.length, after.length);
       if (at === 0 || better === undefined || fewest === 0) return null;
 
       // The other figures are extremes or small counts, which may differ by any factor between equal runs.
-      if (!isMain && fewest === 1) return 'unknown';
-      return shiftOf({ better, before, after }, (isMain ? mainRows : rows).length, isUneven(sides[0]!, sides[at]!));
+      if (!isMain && fewest === 1) return { kind: 'undecided' };
+      return shiftOf(
+        { better, before, after, busy: busySideOf(sides[0]!, sides[at]!) },
+        (isMain ? mainRows : rows).length,
+      );
     });
     return { ...row, isMain, shifts, values: samples.map((own) => (own.length === 0 ? null : medianOf(own))) };
   });
@@ -53,7 +57,10 @@ export function oneSidedFigures(sides: readonly Tests[], rows: readonly MedianRo
   });
 }
 
-function mainFigures(rows: readonly MedianRow[], side: number): ShiftedFigure[] {
+function mainFigures(sides: readonly Tests[], rows: readonly MedianRow[], side: number): ShiftedFigure[] {
+  const runs = Math.min(sides[0]!.runs.length, sides[side]!.runs.length);
+  const busy = busySideOf(sides[0]!, sides[side]!);
+
   return rows.flatMap(({ isMain, title, unit, values, shifts }) => {
     const shift = shifts[side] ?? null;
     if (!isMain || shift === null) return [];
@@ -62,12 +69,14 @@ function mainFigures(rows: readonly MedianRow[], side: number): ShiftedFigure[] 
       shift,
       before: values[0]!,
       after: values[side]!,
+      runs,
+      busy,
       format: (value: number) => valueText(value, unit),
     };
   });
 }
 
-/** What the figures alone would hide. */
+/** The size of the tests, and what their figures alone would hide. */
 function reservations(sides: readonly Tests[]): string[] {
   const ofSides = sides.flatMap(({ name, runs }) => {
     const results = runs.map(({ result }) => result);
@@ -76,9 +85,15 @@ function reservations(sides: readonly Tests[]): string[] {
     const limits = results.flatMap(({ verdict }) =>
       verdict !== undefined && isLimited(verdict) ? verdict.outcome : [],
     );
-    return 2 * limits.length > runs.length ? `${name} was ${OUTCOME_TEXTS[limits[0]!]}.` : [];
+    const hasUnfinished = results.some(({ unfinishedTasks = 0 }) => unfinishedTasks > 0);
+    return [
+      ...(2 * limits.length > runs.length ? [`${name} was ${OUTCOME_TEXTS[limits[0]!]}.`] : []),
+      ...(hasUnfinished ? [`Some tasks of ${name} did not end, so its latencies are lower bounds.`] : []),
+    ];
   });
-  return otherWork(sides).length > 0 ? ['The workloads differ.', ...ofSides] : ofSides;
+  const work =
+    otherWork(sides).length > 0 ? 'The workloads differ.' : `The tests had ${agentsText(sides[0]!.runs[0]!.result)}.`;
+  return [work, ...ofSides];
 }
 
 export function comparisonAnswer(sides: readonly Tests[]): string {
@@ -86,25 +101,25 @@ export function comparisonAnswer(sides: readonly Tests[]): string {
   if (others.length === 0) return `There is nothing to compare ${baseline!.name} with; give a second result.`;
 
   const rows = medianRows(sides);
-  const answers = others.map(({ name }, at) => shiftAnswer(mainFigures(rows, at + 1), baseline!.name, name));
+  const answers = others.map(({ name }, at) => shiftAnswer(mainFigures(sides, rows, at + 1), baseline!.name, name));
   return [...answers, ...reservations(sides)].join(' ');
 }
 
-const SHIFT_COLORS: Readonly<Record<Shift, Bar['color']>> = {
+const SHIFT_COLORS: Readonly<Record<Shift['kind'], Bar['color']>> = {
   better: 'good',
   worse: 'bad',
-  noise: 'muted',
-  unknown: 'muted',
+  equal: 0,
+  undecided: 'muted',
 };
 
 function ratiosChart(sides: readonly Tests[], rows: readonly MedianRow[]): BarChart | undefined {
   const groups = rows.flatMap((row) => {
     const bars = sides.flatMap(({ name }, at) =>
-      mainFigures([row], at)
+      mainFigures(sides, [row], at)
         .filter(({ before }) => before > 0)
         .map(({ shift, before, after, format }): Bar => {
-          const text = `${sides.length > 2 ? `${name}: ` : ''}${format(after)}, ${timesText(after / before)}, ${SHIFT_TEXTS[shift]}`;
-          return { label: name, value: after / before, text, color: SHIFT_COLORS[shift] };
+          const text = `${sides.length > 2 ? `${name}: ` : ''}${format(after)}, ${timesText(after / before)}, ${shiftText(shift)}`;
+          return { label: name, value: after / before, text, color: SHIFT_COLORS[shift.kind] };
         }),
     );
     return bars.length === 0 ? [] : { label: row.title, bars };

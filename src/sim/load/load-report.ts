@@ -10,14 +10,15 @@ import { figureTitle, LATENCY_TITLES } from './figure-titles.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
+import { lackText } from './lack-advice.js';
 import { sorterFacts } from './master-sorters.js';
 import { agentGroupsOf } from './mixed-workload.js';
 import { parameterInWords } from './parameter-words.js';
 import { rampFacts, rampParts } from './ramp.js';
 import { readSections } from './read-figures.js';
 import type { LoadResult } from './result.js';
-import { loadKindOf, longestTaskMs } from './scenarios.js';
-import { isLimited, lackText, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
+import { loadKindOf } from './scenarios.js';
+import { isLimited, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
 
 type Lines = readonly (readonly [figure: string, name: string])[];
 
@@ -209,12 +210,12 @@ function reservationText({ isCut, events = [], verdict }: LoadResult): string {
 }
 
 function verdictFacts(result: LoadResult): [name: string, value: string][] {
-  const { verdict, steady, processes, setup, objective } = result;
+  const { verdict, steady, processes } = result;
   if (verdict === undefined) return [];
 
   const { outcome, backlog, lacks } = verdict;
   if (lacks !== undefined) {
-    const hint = lackText(lacks, objective === undefined ? '--duration' : '--step', longestTaskMs(setup));
+    const hint = lackText(lacks, result);
     return [
       ['verdict', OUTCOME_TEXTS[outcome]],
       ['why', hint],

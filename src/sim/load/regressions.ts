@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { estimate } from '../report/estimate.js';
 import type { Change, Comparison, Side } from '../report/regression.js';
+import type { BusySide } from '../report/shift.js';
 import { trimmedCount } from '../report/t-test.js';
 import { faultOf } from './answer.js';
 import { comparedRows } from './comparison.js';
@@ -125,9 +126,11 @@ function otherLoad({ runs }: Tests): number {
   return estimate([shares]).median;
 }
 
-/** Whether other programs loaded the machine clearly more on one side. */
-export function isUneven(a: Tests, b: Tests): boolean {
-  return Math.abs(otherLoad(a) - otherLoad(b)) >= BUSIER_SHARE;
+export function busySideOf(baseline: Tests, side: Tests): BusySide {
+  const before = otherLoad(baseline);
+  const after = otherLoad(side);
+  if (Math.abs(after - before) >= BUSIER_SHARE) return after > before ? 'after' : 'before';
+  return Math.min(before, after) >= BUSIER_SHARE ? 'both' : null;
 }
 
 export function isMainFigure({ name, unit, better }: FigureRow, baseline: LoadResult): boolean {
@@ -140,7 +143,7 @@ export function isMainFigure({ name, unit, better }: FigureRow, baseline: LoadRe
 
 function compareWith(baseline: Tests, side: Tests): Comparison {
   const results = [...baseline.runs, ...side.runs].map(({ result }) => result);
-  const wasBusier = otherLoad(side) - otherLoad(baseline) >= BUSIER_SHARE;
+  const wasBusier = busySideOf(baseline, side) === 'after';
 
   const changes: Change[] = [];
   const missing: string[] = [];

@@ -74,8 +74,8 @@ const LONG_PAUSE_MS = 20;
 const UNHINDERED_CPUS = 0.75;
 
 /** A 99th percentile needs 100 tasks, and a trend needs some time. */
-const MIN_TASKS = 100;
-const MIN_SUBMITTING_MS = 400;
+export const MIN_TASKS = 100;
+export const MIN_SUBMITTING_MS = 400;
 
 /** A full cluster needs fewer tasks to show that it is too small. */
 const MIN_OVERRUN_TASKS = 5;
@@ -96,6 +96,11 @@ const PROMPT_START_MS = 250;
 
 export function isLimited({ outcome }: Verdict): boolean {
   return outcome !== 'held' && outcome !== 'inconclusive';
+}
+
+/** Whether the master might have done more with a faster load generator, or with more cores. */
+export function isHindered({ outcome }: Verdict): boolean {
+  return outcome === 'generator' || outcome === 'machine';
 }
 
 export function hasPassed(verdict: Verdict): boolean {
@@ -271,20 +276,6 @@ export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
   machine: 'limited by the saturated machine',
   inconclusive: 'not enough data',
 };
-
-/** What to change for a verdict. `timeFlag` sets the length of the judged time. */
-export function lackText(lacks: Lack, timeFlag: string, longestTaskMs: number): string {
-  const taskTime = valueText(longestTaskMs, 'ms');
-  const texts: Record<Lack, string> = {
-    tasks: `fewer than ${MIN_TASKS} tasks were submitted after the warm-up; raise --rate or ${timeFlag}`,
-    batches: `fewer than three batches of tasks arrived after the warm-up; lower --job-tasks, or raise ${timeFlag}`,
-    time: `tasks arrived for less than ${MIN_SUBMITTING_MS} ms after the warm-up; raise ${timeFlag} or --tasks`,
-    rate: `too little of the requested rate was submitted; lower --job-tasks, or raise ${timeFlag}`,
-    samples: 'the objective has no samples; change --until',
-    ends: `tasks take ${taskTime}, so the cluster was still filling; submit for twice that time (${timeFlag}), or lower --task-length`,
-  };
-  return texts[lacks];
-}
 
 /** How busy each possible limit was. */
 export function utilizationText(figures: Row, processes: number): string {

@@ -6,6 +6,8 @@ export interface Estimate {
   readonly low: number;
   readonly high: number;
   readonly count: number;
+  /** What shows the noise: the median of each process, or the samples of the only one. */
+  readonly runs: readonly number[];
 }
 
 /** Fewer samples have no known spread, and no meaningful quartiles. */
@@ -38,6 +40,7 @@ export function estimate(processes: readonly (readonly number[])[]): Estimate {
     low: Math.min(quantile(all, tail), ...medians),
     high: Math.max(quantile(all, 1 - tail), ...medians),
     count: all.length,
+    runs: processes.length > 1 ? medians : all,
   };
 }
 

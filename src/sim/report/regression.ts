@@ -24,6 +24,9 @@ export interface Change {
   readonly shortest?: Pick<Change, 'before' | 'after'> | undefined;
 }
 
+/** What the gate judges of a change. */
+type Figure = Omit<Change, 'name' | 'title'>;
+
 export interface Comparison {
   readonly changes: readonly Change[];
   /** Failed runs, and whatever else keeps the two from being compared. */
@@ -40,10 +43,10 @@ export interface Judgement {
 }
 
 /** Noise does not explain such a factor between all runs of two sides, however few they are. */
-export const GROSS_FACTOR = { usual: 3, busier: 10 };
+const GROSS_FACTOR = { usual: 3, busier: 10 };
 
 /** A pass rules out this factor on top of the threshold. Ruling out the threshold itself takes many times the runs. */
-const PASS_MARGIN = 1.25;
+export const PASS_MARGIN = 1.25;
 
 const CONFIDENCE = 0.95;
 
@@ -51,7 +54,7 @@ const CONFIDENCE = 0.95;
 const WRONG_PASSES = 0.01;
 
 /** The accepted chance that noise fails any figure of equal code. It falls as more runs mean more comparisons. */
-function falseAlarms({ before, after }: Change): number {
+function falseAlarms({ before, after }: Figure): number {
   return Math.min(0.005, 0.02 / Math.min(before.length, after.length));
 }
 
@@ -63,6 +66,12 @@ export function logarithmOf(value: number): number {
   return Math.log(Math.max(value, TINY));
 }
 
+/** The largest factor between two sides, in either direction, that their runs do not rule out as surely as a pass does. */
+export function largestFactor(before: readonly number[], after: readonly number[]): number {
+  const { mean, margin } = differenceOf(before.map(logarithmOf), after.map(logarithmOf));
+  return Math.exp(Math.abs(mean) + margin(1 - WRONG_PASSES));
+}
+
 /** With fewer runs a side, one lucky repetition could decide. */
 const LEAST_RUNS_FOR_SHORTEST = 3;
 
@@ -72,7 +81,7 @@ const LEAST_RUNS_FOR_SHORTEST = 3;
  * A machine's noise only adds time, so shortest times vary far less than medians. They miss a cost that only some
  * repetitions have, so they pass no figure whose medians suggest such a cost.
  */
-export function judgeChange(change: Change, threshold: number, figures: number): Judgement {
+export function judgeChange(change: Figure, threshold: number, figures: number): Judgement {
   const usual = judgeRuns(change, threshold, figures);
   const hasEnoughRuns = Math.min(change.before.length, change.after.length) >= LEAST_RUNS_FOR_SHORTEST;
 
@@ -90,7 +99,7 @@ interface Finding extends Omit<Judgement, 'basis'> {
   readonly isSuspect: boolean;
 }
 
-function judgeRuns(change: Change, threshold: number, figures: number): Finding {
+function judgeRuns(change: Figure, threshold: number, figures: number): Finding {
   // A higher cost is always worse.
   const sign = change.better === 'less' ? 1 : -1;
   const cost = (value: number): number => sign * logarithmOf(value);

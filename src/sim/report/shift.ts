@@ -1,14 +1,20 @@
-/** Whether a figure differs between the runs of two versions, and the sentences that say so. */
-import { counted } from '../../base/counted.js';
+/** How a figure compares between the runs of two versions. The outcomes and the statistics are those of the gate. */
 import { MIN_RATIO, quantile } from './estimate.js';
-import { type Change, GROSS_FACTOR, logarithmOf } from './regression.js';
+import { type Change, judgeChange, largestFactor, logarithmOf, PASS_MARGIN } from './regression.js';
 import { differenceOf } from './t-test.js';
 
-/** `unknown`: a side has only one run, which does not show the noise. */
-export type Shift = 'better' | 'worse' | 'noise' | 'unknown';
+export type Shift =
+  | { readonly kind: 'better' | 'worse' }
+  /** The sides differ by at most this share. */
+  | { readonly kind: 'equal'; readonly bound: number }
+  | { readonly kind: 'undecided' };
 
-/** The accepted chance that noise appears as a difference in any figure. */
-const FALSE_CLAIMS = 0.05;
+/** During which runs other programs loaded the machine: clearly more on one side, or on both. */
+export type BusySide = 'before' | 'after' | 'both' | null;
+
+export interface Runs extends Pick<Change, 'better' | 'before' | 'after' | 'shortest'> {
+  readonly busy: BusySide;
+}
 
 export function medianOf(values: readonly number[]): number {
   return quantile(
@@ -17,72 +23,47 @@ export function medianOf(values: readonly number[]): number {
   );
 }
 
-/** `figures` is the number of compared figures. `isUneven`: other programs loaded the machine more on one side. */
-export function shiftOf(
-  { better, before, after }: Pick<Change, 'better' | 'before' | 'after'>,
-  figures: number,
-  isUneven: boolean,
-): Shift {
-  const earlier = before.map(logarithmOf);
-  const later = after.map(logarithmOf);
-  const { mean, confidenceAbove } = differenceOf(earlier, later);
-  const direction = mean > 0 === (better === 'more') ? 'better' : 'worse';
+function swapped({ better, before, after, shortest, busy }: Runs): Runs {
+  return {
+    better,
+    before: after,
+    after: before,
+    shortest: shortest && { before: shortest.after, after: shortest.before },
+    busy: busy === 'before' ? 'after' : busy === 'after' ? 'before' : busy,
+  };
+}
 
-  const gap = Math.max(Math.min(...later) - Math.max(...earlier), Math.min(...earlier) - Math.max(...later));
-  if (gap >= Math.log(isUneven ? GROSS_FACTOR.busier : GROSS_FACTOR.usual)) return direction;
-  if (Math.min(before.length, after.length) === 1) return 'unknown';
+function failsGate(runs: Runs, figures: number): boolean {
+  return judgeChange({ ...runs, wasBusier: runs.busy === 'after' }, 0, figures).outcome === 'failed';
+}
 
-  const doubt = 2 * Math.min(confidenceAbove(0), 1 - confidenceAbove(0));
-  const isClear = Math.abs(mean) >= Math.log(MIN_RATIO) && doubt <= FALSE_CLAIMS / figures;
-  return isClear && !isUneven ? direction : 'noise';
+/**
+ * Gaps below `MIN_RATIO` count as none. A figure with a larger gap differs if it fails the gate, in either direction.
+ * One with a smaller gap is equal if the runs rule out as much as a pass of the gate does. `figures` is the number of
+ * compared figures.
+ */
+export function shiftOf(runs: Runs, figures: number): Shift {
+  const { better, before, after, busy } = runs;
+  const { mean } = differenceOf(before.map(logarithmOf), after.map(logarithmOf));
+
+  if (Math.abs(mean) >= Math.log(MIN_RATIO)) {
+    const kind = mean > 0 === (better === 'more') ? 'better' : 'worse';
+    return failsGate(kind === 'worse' ? runs : swapped(runs), figures) ? { kind } : { kind: 'undecided' };
+  }
+
+  // A load on one side may hide a difference, just as it may cause one.
+  if (busy === 'before' || busy === 'after') return { kind: 'undecided' };
+
+  const factor = Math.max(largestFactor(before, after), MIN_RATIO);
+  return factor <= MIN_RATIO * PASS_MARGIN ? { kind: 'equal', bound: factor - 1 } : { kind: 'undecided' };
+}
+
+/** Rounded up, so that it stays a bound. */
+export function boundText(bound: number): string {
+  return `within ${Math.ceil(Number((100 * bound).toFixed(6)))}%`;
 }
 
 /** The words for a table. */
-export const SHIFT_TEXTS: Readonly<Record<Shift, string>> = {
-  better: 'better',
-  worse: 'worse',
-  noise: 'within noise',
-  unknown: 'may be noise',
-};
-
-export interface ShiftedFigure {
-  readonly title: string;
-  readonly shift: Shift;
-  /** The medians of the sides. */
-  readonly before: number;
-  readonly after: number;
-  readonly format: (value: number) => string;
-}
-
-/** `task latency p99 (15 ms instead of 10 ms)`. REQUIRES: there is a figure. */
-function largestOf(figures: readonly ShiftedFigure[]): string {
-  const size = ({ before, after }: ShiftedFigure): number => Math.abs(logarithmOf(after) - logarithmOf(before));
-  const { title, before, after, format } = figures.toSorted((a, b) => size(b) - size(a))[0]!;
-  return `${title} (${format(after)} instead of ${format(before)})`;
-}
-
-/** How the side `later` differs from the side `baseline`. */
-export function shiftAnswer(figures: readonly ShiftedFigure[], baseline: string, later: string): string {
-  if (figures.length === 0) return `${later} and ${baseline} have no figure in common.`;
-
-  const [first, second] = (['worse', 'better'] as const).flatMap((shift) => {
-    const own = figures.filter((figure) => figure.shift === shift);
-    if (own.length === 0) return [];
-
-    const where =
-      own.length === 1 ? largestOf(own) : `${own.length} of ${figures.length} figures, most in ${largestOf(own)}`;
-    return { shift, where };
-  });
-  if (first !== undefined) {
-    const more = second === undefined ? '' : ` It is ${second.shift} in ${second.where}.`;
-    return `${later} is ${first.shift} than ${baseline} in ${first.where}.${more}`;
-  }
-
-  if (figures.every(({ shift }) => shift === 'noise')) {
-    return `${later} does not differ from ${baseline} beyond the noise, in ${counted(figures.length, 'figure')}.`;
-  }
-  if (figures.every(({ before, after }) => before === after)) return `${later} has the same figures as ${baseline}.`;
-
-  const gap = `The largest gap, in ${largestOf(figures)}, may be noise`;
-  return `One run cannot tell ${later} from ${baseline}. ${gap}; compare directories of three or more runs.`;
+export function shiftText(shift: Shift): string {
+  return shift.kind === 'equal' ? `equal ${boundText(shift.bound)}` : shift.kind;
 }

@@ -38,7 +38,7 @@ figcaption { font-weight: 600; } .bars svg { max-width: 52rem; min-width: 34rem;
 svg { display: block; width: 100%; height: auto; font-size: 11px; }
 svg text { fill: var(--ink); paint-order: stroke; stroke: var(--paper); stroke-width: 3px; }
 .grid { stroke: var(--rule); } svg .tick { fill: var(--soft); }
-.hangs { dominant-baseline: hanging; }
+.hangs { dominant-baseline: hanging; pointer-events: none; }
 .mark { stroke: var(--soft); stroke-dasharray: 4 3; }
 .line, .edge { fill: none; stroke: var(--c); stroke-linejoin: round; stroke-linecap: round; }
 .line { stroke-width: 1.7; } .edge { stroke-width: 0.7; opacity: 0.7; } .band { fill: var(--c); }

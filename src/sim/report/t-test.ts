@@ -42,10 +42,23 @@ export function studentCdf(t: number, degrees: number): number {
   return (1 + part / half) / 2;
 }
 
+/** The inverse of `studentCdf` from 0.5 on, by bisection of that angle. */
+function studentQuantile(share: number, degrees: number): number {
+  const tOf = (angle: number): number => Math.sqrt(degrees) * Math.tan(angle);
+
+  let angle = 0;
+  for (let step = Math.PI / 4; step > 1e-9; step /= 2) {
+    if (studentCdf(tOf(angle + step), degrees) < share) angle += step;
+  }
+  return tOf(angle);
+}
+
 export interface Difference {
   readonly mean: number;
   /** The confidence that the true difference is above a bound. It is 0.5 if a side has one sample, and so an unknown noise. */
   readonly confidenceAbove: (bound: number) => number;
+  /** How far the true difference may be from the mean on one side, with a confidence. Infinite if the noise is unknown. */
+  readonly margin: (confidence: number) => number;
 }
 
 /** `after` minus `before`. Both need a sample. */
@@ -55,15 +68,19 @@ export function differenceOf(before: readonly number[], after: readonly number[]
   const mean = b.mean - a.mean;
 
   const fewest = Math.min(a.count, b.count);
-  if (fewest === 1) return { mean, confidenceAbove: () => 0.5 };
+  if (fewest === 1) return { mean, confidenceAbove: () => 0.5, margin: () => Infinity };
 
   const ofA = a.squares / (a.count * (a.count - 1));
   const ofB = b.squares / (b.count * (b.count - 1));
   const error = Math.sqrt(ofA + ofB);
-  if (error === 0) return { mean, confidenceAbove: (bound) => (1 + Math.sign(mean - bound)) / 2 };
+  if (error === 0) return { mean, confidenceAbove: (bound) => (1 + Math.sign(mean - bound)) / 2, margin: () => 0 };
 
   // Welch's degrees of freedom are too many if the smaller side seems quiet by chance, so unequal sides get the least.
   const gain = a.count === b.count ? (ofA + ofB) ** 2 / (ofA ** 2 + ofB ** 2) : 1;
   const degrees = Math.round(gain * (fewest - 1));
-  return { mean, confidenceAbove: (bound) => studentCdf((mean - bound) / error, degrees) };
+  return {
+    mean,
+    confidenceAbove: (bound) => studentCdf((mean - bound) / error, degrees),
+    margin: (confidence) => error * studentQuantile(confidence, degrees),
+  };
 }

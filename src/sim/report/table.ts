@@ -2,6 +2,7 @@
 import { attribute, escaped } from '../../charts/markup.js';
 import type { Cell, Column, ComparedRow, Comparison, MarkedCell, Table } from './report.js';
 import { digits, timesText, valueText } from '../../charts/units.js';
+import { shiftText } from './shift.js';
 
 function cellText(value: string | number | null, column: Column): string {
   if (value === null) return '';
@@ -34,13 +35,16 @@ export function table({ title, columns, rows }: Table): string {
 
 function ratioCell({ values, shifts }: ComparedRow, run: number): MarkedCell | null {
   const first = values[0] ?? null;
-  const value = values[run] ?? null;
-  if (value === null || first === null || first === 0) return null;
+  const own = values[run] ?? null;
+  if (own === null || first === null || first === 0) return null;
 
-  const shift = shifts?.[run];
-  const text = timesText(value / first);
-  if (shift !== 'better' && shift !== 'worse') return { value: text };
-  return { value: `${text}, ${shift}`, tone: shift === 'better' ? 'good' : 'bad' };
+  const shift = shifts?.[run] ?? null;
+  const text = timesText(own / first);
+  if (shift === null) return { value: text };
+
+  const value = `${text}, ${shiftText(shift)}`;
+  if (shift.kind === 'equal' || shift.kind === 'undecided') return { value };
+  return { value, tone: shift.kind === 'better' ? 'good' : 'bad' };
 }
 
 /** Two runs have separate columns for ratios; more runs have the ratios after the values. */

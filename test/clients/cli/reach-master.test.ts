@@ -1,14 +1,16 @@
 /** Clients without a master: refused connections are retried, then reported. */
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
 import { clientLog } from '../../../src/clients/cli/client-log.js';
 import { reachMaster, withReachableMaster } from '../../../src/clients/cli/reach-master.js';
+import { mete } from './run-mete.js';
 
-function listen(port: number): Promise<Server> {
+function listen(port: number, host = '127.0.0.1'): Promise<Server> {
   const server = createServer((socket) => socket.destroy());
-  return new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve(server)));
+  return new Promise((resolve) => server.listen(port, host, () => resolve(server)));
 }
 
 async function freePort(): Promise<number> {
@@ -23,6 +25,24 @@ test('reports the address that refuses connections', async () => {
   const refusal = new RegExp(`UNAVAILABLE: --master "127\\.0\\.0\\.1:${port}": connection refused.*--connect-timeout`);
   await assert.rejects(reachMaster([`127.0.0.1:${port}`], 0), refusal);
 });
+
+const OWN_IP = Object.values(networkInterfaces())
+  .flat()
+  .find(({ family, address }) => family === 'IPv4' && address !== '127.0.0.1')?.address;
+
+test(
+  'names the other address of this machine on which the port is open',
+  { skip: OWN_IP === undefined && 'the machine has only a loopback address' },
+  async (t) => {
+    const server = await listen(0, OWN_IP);
+    t.after(() => server.close());
+    const { port } = server.address() as { port: number };
+
+    const hint = `this machine listens on ${OWN_IP}:${port}; set --master`;
+    await assert.rejects(reachMaster([`127.0.0.1:${port}`], 0), ({ message }) => message.includes(hint));
+    assert.ok((await mete('agents', '--master', `127.0.0.1:${port}`)).err.replace(/\s+/g, ' ').includes(hint));
+  },
+);
 
 test('accepts a master that starts later, or one of several', async () => {
   const port = await freePort();

@@ -203,6 +203,7 @@ test('a simulation answers with its waits, or with the figures in which its runs
     err,
     /^With hdrf, the fairness index is highest.* with drf\. With hdrf, the role science\/training gets its largest/,
   );
+  assert.match(err, /A run had [^;]* tasks; up to [\d,]+ did not end, so waits are lower bounds\./);
   assert.match(
     (await sim(...starving, 'drf,weighted')).err,
     /^Waits, fairness and shares hardly differ between drf and/,

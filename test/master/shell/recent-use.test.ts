@@ -75,6 +75,20 @@ test('adds up the tasks that frameworks have stated to wait for', () => {
   assert.deepEqual(viewOf(recent).waiting_tasks, [5], 'one was offered');
 });
 
+test('a count that is only an upper bound adds no waiting tasks, but its framework waits', () => {
+  const world = new World();
+  const recent = createRecentUse();
+  const requests = [
+    { resources: { cpus: 2 }, count: 100_000, atMost: true },
+    { resources: { cpus: 1 }, count: 6 },
+  ];
+  world.framework({}, { demand: { '*': requests } });
+  world.framework({}, { demand: { '*': requests.slice(0, 1) } });
+  sample(recent, world);
+  sample(recent, world);
+  assert.deepEqual([viewOf(recent).waiting_tasks, viewOf(recent).waiting_frameworks], [[6], [2]]);
+});
+
 test('a framework that has been offered all that it stated does not wait', () => {
   const world = new World();
   const recent = createRecentUse();

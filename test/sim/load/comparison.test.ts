@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
+import { setupOf, withWarmUpForTasks } from '../../../src/clients/cli/load/setup.js';
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import { loadAnswer } from '../../../src/sim/load/answer.js';
 import { comparisonAnswer, comparisonReport } from '../../../src/sim/load/comparison-report.js';
@@ -249,6 +250,31 @@ test('the answer of a test names its rate and its latency, and says so if only t
   assert.match(timed(9, 'held', { marks }), /was killed: all agents have reconnected after 2\.5 s\.$/);
 });
 
+test('a test without a verdict advises only flags that would change it', () => {
+  const advice = (lacks, parameters, submitted = 2000) => {
+    const verdict = { ...verdictOf('inconclusive'), lacks };
+    const counts = { ...noCounts(), submitted };
+    return loadAnswer({ ...withParameters(parameters), counts, verdict }).split('; ')[1];
+  };
+  assert.equal(advice('batches', { tasks: 2000, jobTasks: 1 }), 'raise --tasks, or lower --warm-up.');
+  assert.equal(advice('tasks', { tasks: 2000, warmUpMs: 0 }), 'raise --tasks.');
+  assert.equal(advice('batches', { tasks: 9000, warmUpMs: 0 }), 'raise --duration, or lower --job-tasks.');
+});
+
+test('the default warm-up takes half of a test that would end within it', () => {
+  const warmUpOf = (given) => withWarmUpForTasks(setupOf('steady', given), given).parameters.warmUpMs;
+  assert.deepEqual(
+    [{ tasks: 2000 }, { tasks: 9000 }, { tasks: 2000, warmUpMs: 5000 }].map(warmUpOf),
+    [1000, 3000, 5000],
+  );
+});
+
+test('a rate that the generator has limited, and latencies without the unfinished tasks, are lower bounds', () => {
+  const limited = { ...step(2000, {}), verdict: verdictOf('generator') };
+  assert.match(loadAnswer(ramp(true, step(1000, {}), limited)), /^The master held at least 1,000 tasks a second/);
+  assert.match(comparisonAnswer(sidesOf(usual, { ...usual, unfinishedTasks: 5 })), /of b did not end, .* lower bounds/);
+});
+
 test('a growing rate answers with the highest rate and what ended it, and fits a terminal', () => {
   const grown = ramp(true, step(1000, {}), step(2000, { 'offerLatencyMs.p99': 250 }));
   const answer =
@@ -262,14 +288,17 @@ test('a comparison shows people names, what only one side has, and no color for 
   const single = sidesOf(withP99(10, { masterTaskMs: 1 }), withP99(20, { masterTaskMs: 1, jobsPerSecond: 5 }));
   assert.match(
     comparisonAnswer(single),
-    /^One run cannot tell b from a\. .*task latency p99 \(20 ms instead of 10 ms\)/,
+    /^One run cannot tell b from a\. .*task latency p99 \(2\.00×: 20 ms instead of 10 ms\)/,
   );
   assert.match(comparisonText(single, TERMINAL), /^master CPU time per task +1 ms[^]*^Only b has: jobs accepted\.$/m);
   assert.doesNotMatch(reportPage(comparisonReport(single, '')), /masterTaskMs|<td class="(good|bad)"/);
 
   const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => withP99(factor * ms));
   const several = sidesOf(runs(1), runs(2));
-  assert.equal(comparisonAnswer(several), 'b is worse than a in task latency p99 (20 ms instead of 10 ms).');
+  assert.equal(
+    comparisonAnswer(several),
+    'b is worse than a in task latency p99 (2.00×: 20 ms instead of 10 ms). The tests had 100 agents.',
+  );
   assert.match(reportPage(comparisonReport(several, '')), /<td class="bad">2\.00×, worse/);
   assert.match(comparisonAnswer(sidesOf(usual, withParameters({ rate: 7 }))), /The workloads differ\.$/);
 });

@@ -8,8 +8,8 @@ import { parseObjective } from '../../../src/sim/load/objective.js';
 import type { RemoteWorker } from '../../../src/sim/load/worker-channel.js';
 import type { Measured } from '../../../src/sim/load/result.js';
 import { type LoadOptions, runLoad } from '../../../src/sim/load/run-load.js';
-import { findScenario, longestTaskMs, workloadOf } from '../../../src/sim/load/scenarios.js';
-import { lackText } from '../../../src/sim/load/verdict.js';
+import { findScenario, workloadOf } from '../../../src/sim/load/scenarios.js';
+import { lackText } from '../../../src/sim/load/lack-advice.js';
 
 function worker(counts: Partial<Counts>, more: Partial<RemoteWorker> = {}): RemoteWorker {
   const all = { ...noCounts(), agents: 100, frameworks: 20, ...counts };
@@ -296,9 +296,9 @@ test('a step whose backlog grows fails, whatever the objective is', async (t) =>
 test('a test that is shorter than its tasks has no verdict, and says what to change', async (t) => {
   const given = options(queueingWorker(t, { capacity: () => 100, warmUpMs: 0, stepMs: 1000 }), 2000);
   const setup = { ...given.setup, parameters: { ...given.setup.parameters, taskLengthMs: 30_000 } };
-  const { verdict } = await runLoad({ ...given, setup });
+  const { verdict, counts } = await runLoad({ ...given, setup });
   assert.deepEqual([verdict?.outcome, verdict?.lacks], ['inconclusive', 'ends']);
-  assert.match(lackText('ends', '--duration', longestTaskMs(setup)), /^tasks take 30 s, .*--duration/);
+  assert.match(lackText('ends', { setup, counts }), /^tasks take 30 s, .*--duration/);
 });
 
 test('a test whose master exits has the results until then, and is not held', async (t) => {

@@ -92,9 +92,9 @@ test('a bar chart as a file has its namespace, style and legend; four times the 
 
 test('runs are compared with the first one, and only clear differences have a color', () => {
   const rows = [
-    { name: 'launches', unit: 'tasks/s', shifts: [null, 'better'], values: [10_000, 12_500] },
-    { name: 'memory', unit: 'bytes', shifts: [null, 'worse'], values: [1e9, 1.5e9] },
-    { name: 'alike', unit: 'ms', shifts: [null, 'unknown'], values: [100, 170] },
+    { name: 'launches', unit: 'tasks/s', shifts: [null, { kind: 'better' }], values: [10_000, 12_500] },
+    { name: 'memory', unit: 'bytes', shifts: [null, { kind: 'worse' }], values: [1e9, 1.5e9] },
+    { name: 'alike', unit: 'ms', shifts: [null, { kind: 'undecided' }], values: [100, 170] },
     { name: 'unknown', unit: 'ms', values: [null, 3] },
   ] as const;
   const html = pageOf({ kind: 'comparison', runs: ['main', 'branch'], rows });
@@ -115,7 +115,7 @@ test('runs are compared with the first one, and only clear differences have a co
     '<th>alike',
     '<td>100 ms',
     '<td>170 ms',
-    '<td>1.70×',
+    '<td>1.70×, undecided',
     '<th>unknown',
     '<td>',
     '<td>3 ms',
@@ -124,7 +124,9 @@ test('runs are compared with the first one, and only clear differences have a co
 });
 
 test('with more than two runs the ratios follow the values', () => {
-  const rows = [{ name: 'wait', unit: 'ms', shifts: [null, 'better', null], values: [100, 50, null] }] as const;
+  const rows = [
+    { name: 'wait', unit: 'ms', shifts: [null, { kind: 'better' }, null], values: [100, 50, null] },
+  ] as const;
   const html = pageOf({ kind: 'comparison', runs: ['a', 'b', 'c'], rows });
   assert.match(html, /<th scope="col">a \(1×\)<\/th><th scope="col">b<\/th>/);
   assert.match(html, /<td>100 ms<\/td><td class="good">50 ms \(0\.50×, better\)<\/td><td><\/td>/);

@@ -12,7 +12,7 @@ import type { LoadResult, Trial } from '../../../sim/load/result.js';
 import { SCENARIOS } from '../../../sim/load/scenarios.js';
 import type { TimedRow } from '../../../sim/load/watch.js';
 import type { Side } from '../../../sim/report/regression.js';
-import { SHIFT_TEXTS } from '../../../sim/report/shift.js';
+import { shiftText } from '../../../sim/report/shift.js';
 import { timesText, valueText } from '../../../charts/units.js';
 import { factLines, paragraph, PIPE, resultTable } from '../result-text.js';
 import { formatTable, printableCell, type TerminalSize } from '../table.js';
@@ -145,7 +145,7 @@ function comparisonForPeople(sides: readonly Side<LoadResult>[], terminal: Termi
     .filter(({ isMain }) => isMain)
     .map((row) => {
       const [first, ...later] = valueCells(row);
-      const shifts = row.shifts.slice(1).map((shift) => (shift === null ? '' : SHIFT_TEXTS[shift]));
+      const shifts = row.shifts.slice(1).map((shift) => (shift === null ? '' : shiftText(shift)));
       return [row.title, first!, ...later.flatMap((cell, at) => [cell, shifts[at]!])];
     });
   const others = rows.filter(({ isMain, name }) => !isMain && !MINOR_PERCENTILE.test(name));

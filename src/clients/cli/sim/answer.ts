@@ -38,7 +38,8 @@ function contrastsOf(results: readonly SimulationResult[]): Contrast[] {
       title: 'Time until all tasks end',
       claims: { best: 'all tasks end soonest', worst: 'the last task ends latest' },
       ...time,
-      values: results.map(({ makespanMs }) => makespanMs),
+      // A run with unfinished tasks has no such time.
+      values: results.map(({ makespanMs, open }) => (open === 0 ? makespanMs : NaN)),
     },
     {
       title: 'Wait of a task, median',
@@ -105,6 +106,15 @@ function runAnswer({ submitted, open, makespanMs, waitingMs, used }: SimulationR
   return `${ended} ${spanText(makespanMs)}${use}.${waitingMs.count === 0 ? '' : waits}`;
 }
 
+/** The size of the runs, and whether their waits leave out unfinished tasks. */
+function scopeSentence(results: readonly SimulationResult[]): string {
+  const most = Math.max(...results.map(({ submitted }) => submitted));
+  const size = `A run had ${results.every(({ submitted }) => submitted === most) ? '' : 'up to '}${valueText(most, '')} ${most === 1 ? 'task' : 'tasks'}`;
+
+  const open = Math.max(...results.map((result) => result.open));
+  return open === 0 ? `${size}.` : `${size}; up to ${valueText(open, '')} did not end, so waits are lower bounds.`;
+}
+
 export function simulationAnswer(results: readonly SimulationResult[]): string {
   const [first] = results;
   if (results.length === 1) return runAnswer(first!);
@@ -113,7 +123,7 @@ export function simulationAnswer(results: readonly SimulationResult[]): string {
   const sentences = contrastsOf(results)
     .slice(0, 2)
     .map((contrast) => contrastSentence(contrast, labels));
-  if (sentences.length > 0) return sentences.join(' ');
+  if (sentences.length > 0) return [...sentences, scopeSentence(results)].join(' ');
 
   const runs = labels.length === 2 ? labels.join(' and ') : `the ${labels.length} runs`;
   return `Waits, fairness and shares hardly differ between ${runs}. ${runAnswer(first!)}`;

@@ -50,7 +50,7 @@ const unitOf = ({ unit }: Metric): string => (unit === 'ms' || unit === 'share' 
 
 function shiftFrom(first: number | null, value: number | null, better: Metric['better']): Shift | null {
   if (first === null || value === null || !isClear(first, value)) return null;
-  return value > first === (better === 'more') ? 'better' : 'worse';
+  return { kind: value > first === (better === 'more') ? 'better' : 'worse' };
 }
 
 /** The waits of all tasks, and of the roles that wait longest. */

@@ -17,7 +17,7 @@ interface WaitingModule {
     readonly executor: Pick<ExecutorInfo, 'resources'>;
   };
   readonly splitter: Pick<WorkSplitter, 'unassignedUnits'> & {
-    readonly shape: Pick<WorkSplitter['shape'], 'stepUnits'>;
+    readonly shape: Pick<WorkSplitter['shape'], 'stepUnits' | 'exact'>;
   };
   readonly waiting: readonly unknown[];
   readonly speculationWanted: number;
@@ -38,5 +38,9 @@ export function moduleDemand(state: WaitingModule): DemandMessage {
   const count = countTasks(state);
   const withExecutor = requestOf(task, resourcesFromMessages(executor.resources ?? []));
   const requests = count === 0 ? [] : [withExecutor, requestOf(task)];
-  return { [role]: requests.filter((request) => request !== null).map((request) => ({ ...request, count })) };
+
+  // The second request is for the same work as the first, and a task may take many steps.
+  const isExact = (at: number): boolean => at === 0 && state.splitter.shape.exact === true;
+  const stated = requests.filter((request) => request !== null);
+  return { [role]: stated.map((request, at) => ({ ...request, count, ...(isExact(at) ? {} : { atMost: true }) })) };
 }

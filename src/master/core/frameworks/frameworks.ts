@@ -85,6 +85,7 @@ export function newFramework(
     suppressedRoles: new Set(options.suppressedRoles),
     offerConstraints: options.offerConstraints,
     demandRoles: new Set(),
+    upperBounds: new Map(),
     usesQueue: false,
     movedLimits: new Map(),
     link,
@@ -148,7 +149,11 @@ export function updateFramework(
   invalidateOffers(state, framework, effects, ({ role }) => !roles.has(role));
   framework.info = withFields(frameworkInfo, { id: framework.id });
   framework.roles = roles;
-  for (const role of framework.demandRoles) if (!roles.has(role)) framework.demandRoles.delete(role);
+  for (const role of framework.demandRoles) {
+    if (roles.has(role)) continue;
+    framework.demandRoles.delete(role);
+    framework.upperBounds.delete(role);
+  }
   framework.capabilities = new Set((frameworkInfo.capabilities ?? []).map((capability) => capability.type));
   const wereSuppressed = [...framework.suppressedRoles];
   framework.suppressedRoles = new Set(options.suppressedRoles);

@@ -57,6 +57,12 @@ export function validateRequest(
   return capabilities.has('DEMAND') ? validateDemand(state, info, roles, call) : null;
 }
 
+function noteUpperBounds({ upperBounds }: Framework, role: string, requests: DemandMessage[string]): void {
+  const positions = requests.flatMap(({ atMost }, at) => (atMost === true ? at : []));
+  if (positions.length > 0) upperBounds.set(role, positions);
+  else upperBounds.delete(role);
+}
+
 /**
  * Replaces what the framework has requested in these roles. A role that is missing in `demand` goes back to getting
  * ordinary, unrequested offers. REQUIRES: `demand` has been validated.
@@ -73,6 +79,7 @@ export function stateDemand(
     const ofRole = requests.get(role) ?? null;
     const wasStated = framework.demandRoles.delete(role);
     if (ofRole !== null) framework.demandRoles.add(role);
+    noteUpperBounds(framework, role, ofRole === null ? [] : demand[role]!);
     if (preemption !== null) noteNames(preemption, framework, role, ofRole === null ? [] : demand[role]!);
     for (const { resources, count } of ofRole ?? []) flow.statedCpusMilli += count * (resources.get('cpus') ?? 0);
 

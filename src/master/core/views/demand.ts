@@ -45,7 +45,10 @@ export function demandFields(
     };
     return ofRole.flatMap((request, index): DemandJson | [] => {
       if (label !== undefined && labelOf(request) !== label) return [];
-      const json = requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request);
+      const json = {
+        ...requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request),
+        ...(framework.upperBounds.get(role)?.includes(index) === true ? { at_most: true } : {}),
+      };
       const start = startOf(request, index);
       return start === null ? json : { ...json, planned_start: seconds(start.startMs), promised: start.isPromised };
     });
