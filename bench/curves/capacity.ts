@@ -66,7 +66,7 @@ interface Capacity {
   readonly isBound: boolean;
 }
 
-function capacityOf(own: readonly CurveRun[]): Capacity | null {
+export function capacityOf(own: readonly CurveRun[]): Capacity | null {
   const turns = own.filter(({ rate }) => rate === 0);
   if (turns.length === 0) return null;
 
@@ -76,6 +76,10 @@ function capacityOf(own: readonly CurveRun[]): Capacity | null {
 
 function roundedText({ median }: Estimate): string {
   return valueText(Number(median.toPrecision(2)), '');
+}
+
+export function rateText({ rate, isBound }: Capacity): string {
+  return `${isBound ? 'at least ' : ''}${roundedText(rate)}`;
 }
 
 function capacityText(own: readonly CurveRun[]): string {
@@ -122,11 +126,10 @@ export function capacityAnswer(runs: readonly CurveRun[], paths: readonly Path[]
     return capacity === null ? [] : { title: CONTENDERS[name].title, ...capacity };
   });
 
-  const rateOf = ({ rate, isBound }: Capacity): string => `${isBound ? 'at least ' : ''}${roundedText(rate)}`;
-  const found = `${path.title}: ${first!.title} starts ${rateOf(first!)} ${path.work} a second on ${valueText(path.agents, '')} agents.`;
+  const found = `${path.title}: ${first!.title} starts ${rateText(first!)} ${path.work} a second on ${valueText(path.agents, '')} agents.`;
   if (second === undefined) return found;
 
-  const other = `${found} For comparison, ${second.title} starts ${rateOf(second)}`;
+  const other = `${found} For comparison, ${second.title} starts ${rateText(second)}`;
   const gain = gainOf(first!.rate, second.rate);
   if (first!.isBound || second.isBound) return `${other}; the load generator or the machine was a limit.`;
   if (gain.kind === 'equal') return `${other}, which is ${gainText(gain)}.`;

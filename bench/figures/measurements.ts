@@ -51,7 +51,7 @@ export const MEASUREMENTS = {
 export type MeasurementName = keyof typeof MEASUREMENTS;
 
 /** The starts of the names of the measurements that the README shows. */
-export const HEADLINE = ['in-use', 'engines', 'capacity', 'flow', 'master'];
+export const HEADLINE = ['in-use', 'engines', 'capacity', 'master-declines'];
 
 function filesOf(name: MeasurementName): string[] {
   const { runs } = MEASUREMENTS[name];

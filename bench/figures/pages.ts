@@ -8,6 +8,7 @@ import { curvesChart } from '../curves/chart.js';
 import type { CurveRecord } from '../curves/points.js';
 import { casesChart, gainsChart } from '../harness/charts.js';
 import { figuresOf } from '../harness/rows.js';
+import { HEADLINE_PARTS } from './headline.js';
 import { FOLDER, resultsOf } from './measurements.js';
 import { inUseCases, runsOf, stepsIn, TABLES } from './tables.js';
 
@@ -33,8 +34,8 @@ function inUseChart(): string {
 
 function withTables(page: string): string {
   return readFileSync(page, 'utf8').replace(MARKED_PART, (_, start: string, name: string, end: string) => {
-    const table = TABLES[name];
-    if (table === undefined) throw new Error(`${page}: bench/figures/tables.ts has no table "${name}"`);
+    const table = TABLES[name] ?? HEADLINE_PARTS[name];
+    if (table === undefined) throw new Error(`${page}: bench/figures has no table "${name}"`);
     return `${start}\n\n${table()}\n\n${end}`;
   });
 }

@@ -1,6 +1,7 @@
 /** The tables of the manual, made from the stored results. */
 import { valueText } from '../../src/charts/units.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
+import { boundText } from '../../src/sim/report/shift.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
 import type { CurveRecord } from '../curves/points.js';
@@ -109,7 +110,7 @@ function capacity(): string {
 }
 
 /** A figure of a load test's steady phase, over all runs. */
-function steadyFigure(name: MeasurementName, key: string): Estimate {
+export function steadyFigure(name: MeasurementName, key: string): Estimate {
   return estimate([resultsOf<LoadResult>(name).map(({ steady }) => steady[key]!)]);
 }
 
@@ -177,7 +178,8 @@ export function masterSavingText(name: MasterCase): string {
   const gain = gainOf(steadyFigure(name, cost), steadyFigure(`${name}-typescript`, cost));
   const percent = Math.round(100 * Math.abs(1 - 1 / gain.ratio));
   const text = `${percent} % ${gain.ratio >= 1 ? 'less' : 'more'}`;
-  return gain.kind === 'less' || gain.kind === 'more' ? text : `${text}, ${gainText(gain)}`;
+  if (gain.kind === 'less' || gain.kind === 'more') return text;
+  return gain.kind === 'equal' ? `the same, ${boundText(gain.bound)}` : `${text}, but more runs are needed to be sure`;
 }
 
 function masterEngines(): string {
