@@ -212,7 +212,7 @@ function releaseTrailers(state: ControllerState, job: Job, trailers: readonly In
   if (trailers.length === 0) return;
 
   const isLimited = job.stored.spec.parallelism !== undefined;
-  if (isLimited) job.released = [...(job.released ?? []), ...trailers].sort((a, b) => a.index - b.index);
+  job.released = [...(job.released ?? []), ...trailers].sort((a, b) => a.index - b.index);
 
   for (const trailer of trailers) {
     if (!isWanted(job, trailer.index)) removeInstance(state, trailer);

@@ -131,9 +131,16 @@ function strandedLast(state: ControllerState, instance: Instance): Instance {
   return [...job.ready].find((other) => isRegular(job, other.index) && !isStranded(state, other)) ?? instance;
 }
 
-/** The first instance of a request that is `ready`. */
-function firstReady({ placement }: Job, request: string): Instance | undefined {
-  return placement.waiting.get(request)?.first((one) => one.phase === 'ready' && one.requestId === request);
+/** The first instance of a request that is `ready`. What a range has left keeps its turn, although it waits anew. */
+function firstReady({ placement, instances, released }: Job, request: string): Instance | undefined {
+  const isReady = (one: Instance): boolean => one.phase === 'ready' && one.requestId === request;
+  const waits = (one: Instance): boolean =>
+    (one.phase === 'ready' || one.phase === 'queued') && instances.get(one.index) === one;
+
+  while (released?.[0] !== undefined && !waits(released[0])) released.shift();
+
+  const next = released?.[0];
+  return next !== undefined && isReady(next) ? next : placement.waiting.get(request)?.first(isReady);
 }
 
 function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {

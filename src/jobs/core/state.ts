@@ -155,7 +155,7 @@ export interface Job {
   unplacedMs: number | null;
   /** The most indices for its next task (ranges.ts); absent: one. */
   rangeSize?: number;
-  /** Trailers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
+  /** Trailers that a range has not run, by index. They go before the other instances that wait. */
   released?: Instance[];
   /** Tasks that were launched before its duration changed (time-limits.ts). */
   withFormerLimit?: Set<TaskId>;

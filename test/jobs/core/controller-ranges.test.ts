@@ -64,6 +64,19 @@ test('short commands share tasks, and each index has its own result', () => {
   assert.deepEqual(new Set(ids), new Set([true]));
 });
 
+test('the indices that a range has not run start before later ones, so one at a time they start in order', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ name: 'web', command: 'x', count: COUNT, resources: { cpus: 8 }, labels: ends('finish', RUN_MS) });
+  on.advance(60_000);
+
+  const firsts = on.launched.map((name) => Number(name.split('.')[1]));
+  assert.equal(on.job().succeeded, COUNT);
+  assert.deepEqual(
+    firsts,
+    firsts.toSorted((a, b) => a - b),
+  );
+});
+
 test('long commands, small arrays, and jobs whose indices need more than a directory have a task each', () => {
   const count = 120;
   const specs: Partial<JobSpec>[] = [
