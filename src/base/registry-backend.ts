@@ -33,6 +33,8 @@ export function applyWrites(entries: Map<string, Uint8Array>, writes: readonly R
 export interface RegistryBackend {
   /** Name for error messages: `lmdb at /var/lib/mete/registry`. */
   readonly location: string;
+  /** The entries end with the process. */
+  readonly isInMemory?: boolean;
   /** Reads the state after the latest write; null if nothing was ever written. */
   load(): Promise<RegistryImage | null>;
   /**

@@ -117,6 +117,19 @@ export class Cluster {
     return [registry, `--store=${shared.path}/store`];
   }
 
+  /** REQUIRES: no master runs. */
+  async eraseRegistry(): Promise<void> {
+    const { election } = this.options;
+    if (election === null) return rmSync(this.masters[0]!.directory, { recursive: true });
+
+    const allKeys = JSON.stringify({ key: btoa('\0'), range_end: btoa('\0') });
+    const response = await fetch(`http://${new URL(election).host}/v3/kv/deleterange`, {
+      method: 'POST',
+      body: allKeys,
+    });
+    if (!response.ok) throw new Error(`etcd keeps its keys: ${await response.text()}`);
+  }
+
   startMaster(master: Machine): void {
     const { access, shared, reregisterTimeout } = this.options;
     this.start(master, 'master', [

@@ -96,6 +96,8 @@ export class Model {
   readonly steady = new Set<string>();
   /** Services that must keep an instance. */
   readonly available = new Set<string>();
+  /** Instances that the registry has lost, and that no user has ended since. */
+  readonly kept = new Set<Run>();
   /** Hosts on which no instance may start. */
   readonly closed = new Set<string>();
   /** Hosts whose tasks are being ended, also those that are just starting. */
@@ -291,6 +293,8 @@ export class Model {
 
   private checkEnd(run: Run): void {
     const { job, index, host, state } = run;
+    this.judge.check('ignorance', !this.kept.has(run), `${job}.${index} was ended by a registry that has lost it`);
+
     const isDown = this.available.has(job) && this.running(job).length === 0;
     if (isDown && this.services.get(job)?.isListed === false && this.evicting.has(host)) {
       usedAllowances.add('a drain ended a service that a restore had lost');

@@ -52,6 +52,10 @@ export async function undrain(world: World, agent: Machine): Promise<void> {
   await succeed(world, OPERATOR, ['agent', 'undrain', id]);
 }
 
+export function restoreFile(world: World, file: string): Promise<void> {
+  return succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...world.cluster.storageFlags], 'backups');
+}
+
 /** Restores the latest backup, or sometimes an older one. */
 const restore: Action = async (world, random) => {
   const { backups, cluster, model } = world;
@@ -60,7 +64,7 @@ const restore: Action = async (world, random) => {
   const { file, snapshot, agents } = random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
 
   await stopMasters(world, 'SIGTERM');
-  await succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...cluster.storageFlags], 'backups');
+  await restoreFile(world, file);
 
   world.readWitness();
   model.restore(snapshot, world.isUpgraded);

@@ -107,6 +107,12 @@ test('the model lets a restore repeat no index', () => {
   assert.throws(() => report('start', 'sweep', 0), { promise: 'once' });
 });
 
+test('the model finds an instance that a registry without its job has ended', () => {
+  const { model, report } = runningModel();
+  model.kept.add(model.running(DB)[0]!);
+  assert.throws(() => report('end', DB, 0), { promise: 'ignorance' });
+});
+
 test('the manual has the promises that the plays check', () => {
   const listed = [...read('../../docs/operate/promises.md').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
   assert.deepEqual(listed.sort(), [...PROMISES].sort());

@@ -32,16 +32,24 @@ export const FINAL_KINDS = [
   'cut-leader-for-good',
 ] as const;
 
+/** The registry loses all jobs. No step can follow one of these, either. */
+export const IGNORANCE_KINDS = ['empty-registry', 'empty-backup'] as const;
+
 export type Kind = (typeof KINDS)[number];
 export type FinalKind = (typeof FINAL_KINDS)[number];
+export type IgnoranceKind = (typeof IGNORANCE_KINDS)[number];
 
-export function isFinal(kind: Kind | FinalKind): kind is FinalKind {
-  return FINAL_KINDS.some((one) => one === kind);
+export function isIgnorance(kind: Step['kind']): kind is IgnoranceKind {
+  return IGNORANCE_KINDS.some((one) => one === kind);
+}
+
+export function isFinal(kind: Step['kind']): kind is FinalKind | IgnoranceKind {
+  return isIgnorance(kind) || FINAL_KINDS.some((one) => one === kind);
 }
 
 /** A step draws its choices from its own seed, so they stay the same when other steps are removed. */
 export interface Step {
-  readonly kind: Kind | FinalKind;
+  readonly kind: Kind | FinalKind | IgnoranceKind;
   readonly seed: number;
 }
 
@@ -54,7 +62,7 @@ export function formatSteps(steps: readonly Step[]): string {
 
 export function parseStep(text: string): Step {
   const [, name, seed = '0'] = /^([a-z-]+)(?::(\d+))?$/.exec(text) ?? [];
-  const kinds = [...KINDS, ...FINAL_KINDS];
+  const kinds = [...KINDS, ...FINAL_KINDS, ...IGNORANCE_KINDS];
   const kind = kinds.find((one) => one === name);
   if (kind === undefined) throw new Error(`"${text}" is not KIND or KIND:SEED; the kinds are ${kinds.join(', ')}`);
 
@@ -106,6 +114,15 @@ export function allPairsPlan(seed: number): Step[][] {
     }
     return withSeeds(random, kinds);
   });
+}
+
+/** Two plays for each loss of the registry: one on a disk with a late agent, and one in etcd without that agent. */
+export function ignorancePlan(seed: number): Step[][] {
+  const random = new Random(seed);
+  return IGNORANCE_KINDS.flatMap((kind) => [
+    [{ kind, seed: 2 * random.below(STEP_SEEDS) }],
+    [...withSeeds(random, ['failover']), { kind, seed: 2 * random.below(STEP_SEEDS) + 1 }],
+  ]);
 }
 
 /** Two plays for each final step: the odd seed loses the machine of PostgreSQL, and the even one spares it. */

@@ -6,8 +6,9 @@ import { BATCH_STEPS } from './batch-steps.js';
 import { AGENT_COUNT, signal } from './cluster.js';
 import { FAULT_STEPS } from './fault-steps.js';
 import { takeFinalStep } from './final-steps.js';
-import { OPERATOR_STEPS } from './operator-steps.js';
-import { formatSteps, isFinal, type Kind, type Step } from './plan.js';
+import { takeIgnoranceStep } from './ignorance-steps.js';
+import { backup, OPERATOR_STEPS } from './operator-steps.js';
+import { formatSteps, isFinal, isIgnorance, type Kind, type Step } from './plan.js';
 import { Violation, usedAllowances } from './promises.js';
 import { Random } from './random.js';
 import { poweredAgents, registered, startLeader } from './servers.js';
@@ -128,6 +129,9 @@ async function play(options: PlayOptions): Promise<void> {
   // Every wait has a timeout of its own, except that for the exit of a process.
   const watchdog = setTimeout(() => fail(new Violation('progress', 'the step does not end')), 5 * options.timeoutMs);
 
+  const last = options.steps.at(-1);
+  if (last?.kind === 'empty-backup') await backup(world, new Random(0));
+
   let condition: Condition | void = undefined;
   const steps = options.steps.filter(({ kind }) => !isFinal(kind));
   for (const [i, step] of steps.entries()) {
@@ -141,14 +145,14 @@ async function play(options: PlayOptions): Promise<void> {
   await condition?.end();
   await runAllVersions(world);
 
-  const last = options.steps.at(-1);
   if (last === undefined || !isFinal(last.kind)) return;
 
   world.log(`=== ${formatSteps([last])}`);
   watchdog.refresh();
   await ACTIONS['apply-again'](world, new Random(0));
   await settle(world);
-  await takeFinalStep(world, last.kind, last.seed);
+  if (isIgnorance(last.kind)) await takeIgnoranceStep(world, last.kind, last.seed);
+  else await takeFinalStep(world, last.kind, last.seed);
   passed++;
 }
 

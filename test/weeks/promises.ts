@@ -18,6 +18,7 @@ export const PROMISES = [
   'statuses',
   'privacy',
   'backups',
+  'ignorance',
   'leader',
   'placement',
   'reloads',

@@ -9,9 +9,10 @@ import { releasedProgram } from '../compat/released-program.js';
 import { obstacle, playIsolated } from './isolate.js';
 import {
   allPairsPlan,
+  FINAL_KINDS,
   forGoodPlan,
   formatSteps,
-  isFinal,
+  ignorancePlan,
   KINDS,
   pairsIn,
   parseSteps,
@@ -80,7 +81,7 @@ function choosePlan(): Step[][] {
   if (positionals.length > 0) return [parseSteps(positionals)];
   if (flags['for-good']) return forGoodPlan(seed);
 
-  return flags['all-pairs'] ? allPairsPlan(seed) : shortPlan(seed);
+  return [...(flags['all-pairs'] ? allPairsPlan(seed) : shortPlan(seed)), ...ignorancePlan(seed)];
 }
 
 async function sideBySide<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
@@ -135,7 +136,8 @@ const numbers =
 
 const reason = obstacle();
 if (reason !== null) skip(reason);
-if (plan.flat().some(({ kind }) => isFinal(kind)) && postgresPrograms() === undefined) skip('it needs PostgreSQL');
+const needsPostgres = plan.flat().some(({ kind }) => FINAL_KINDS.some((one) => one === kind));
+if (needsPostgres && postgresPrograms() === undefined) skip('it needs PostgreSQL');
 
 const settings = {
   ignored: ignoredPromises(),

@@ -38,7 +38,7 @@ async function targets(world: World, random: Random, command: string, ...args: s
   return listed;
 }
 
-async function applyServices(
+export async function applyServices(
   world: World,
   owner: string,
   releaseOf: (name: string) => Release,

@@ -105,14 +105,14 @@ function reconcileReturned(state: ControllerState, { agents }: AgentList, effect
 
 /** Kills the tasks that were replaced or removed while their agent was disconnected. */
 function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
-  const { driver, byTask, findings } = state;
-  for (const { frameworkId, agentId, taskId } of tasks) {
-    if (frameworkId !== driver.frameworkId || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
+  const { byTask, findings } = state;
+  for (const { principal, agentId, taskId } of tasks) {
+    if (principal !== state.principal || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
     if (!isUndecided(findings, taskId) && !state.silentTasks.has(taskId)) killStray(state, taskId, agentId, effects);
   }
 
   for (const task of findings?.rejected ?? []) {
-    if (task.framework.id !== driver.frameworkId) continue;
+    if ((task.framework.info.principal ?? null) !== state.principal) continue;
     findings!.rejected.delete(task);
     killStray(state, task.id, task.agentId, effects);
   }

@@ -32,6 +32,7 @@ export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'
 
 export interface ReportedTask {
   readonly frameworkId: FrameworkId;
+  readonly principal: string | null;
   readonly agentId: AgentId;
   readonly taskId: TaskId;
 }
@@ -135,7 +136,7 @@ export function watchAgents(
       if (findings !== null) collectFindings(findings, agent);
       for (const { id: taskId, framework, state } of agent.tasks) {
         if (framework.info.runsJobs !== true || isTerminal(state)) continue;
-        tasks.push({ frameworkId: framework.id, agentId: id, taskId });
+        tasks.push({ frameworkId: framework.id, principal: framework.info.principal ?? null, agentId: id, taskId });
       }
     }
     if (findings !== null && updateFindings(findings, master, silentMs, isOverdue)) isChanged = true;

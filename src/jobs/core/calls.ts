@@ -17,6 +17,7 @@ import {
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
 import { countOf, isBatch, isLost, isOutdated, isService } from './policies.js';
+import { noteDeletion } from './restore/deletions.js';
 import { noteSoon } from './restore/take-notes.js';
 import { outdatedText } from './restore/unadopted.js';
 import { reopenRun, runIfDue, startRun } from './schedule.js';
@@ -147,6 +148,8 @@ function remove(state: ControllerState, job: Job, forgetsVolumes: boolean, isDel
     return conflict(`job ${name} has volumes; mete delete --volumes ${name} deletes their data, too`);
   }
   if (hasTasks(job)) return conflict(`job ${name} is running; stop it first`);
+
+  if (isDeleted) noteDeletion(state, job);
   removeJob(state, job, isDeleted);
   return null;
 }

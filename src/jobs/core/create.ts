@@ -94,7 +94,11 @@ export function createController(options: ControllerOptions): ControllerState {
     jobs: new Map(),
     byKey: new Map(),
     byNumber: new Map(),
-    numbering: options.numbering ?? { last: registry.lastNumber, isNameTaken: (name) => state.jobs.has(name) },
+    numbering: options.numbering ?? {
+      last: registry.lastNumber,
+      isNameTaken: (name) => state.jobs.has(name),
+      isNumberTaken: (number) => state.byNumber.has(number),
+    },
     usedNumber: 0,
     forgotten: [],
     followers: new Map(),

@@ -14,6 +14,7 @@ import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { mayKeepPlaces, placesOf } from './places.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
+import { withholdsVolumes } from './restore/first-volumes.js';
 import { type ControllerState, type Instance, isStartable, type Job, lastRunOf, roleOf } from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
 import { agentOfRequest } from '../../base/request-id.js';
@@ -56,7 +57,7 @@ function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
  * The request with the name of the job counts its running tasks. Instances whose launch is being stored still wait,
  * since their offer is open. A job without waiting or running instances has no request.
  */
-function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMessage[] {
+function requestsOf(state: ControllerState, job: Job): QueuedRequestMessage[] {
   const { counts, stored, placement } = job;
   const { spec } = stored;
   const { name } = spec;
@@ -67,12 +68,13 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const running =
     Math.ceil((counts.starting + counts.trailing) / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
   const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...kept.keys()] : []);
+  if (withholdsVolumes(state, job)) for (const id of ids) if (agentOfRequest(id) === null) ids.delete(id);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
   // The scheduler keeps other jobs off fixed ports only while a request names them.
   if (spec.hostPorts !== undefined && counts.delayed + counts.ready + counts.queued > 0) ids.add(name);
   const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
-  const isAwaited = followers.has(name) && counts.ready === 0;
+  const isAwaited = state.followers.has(name) && counts.ready === 0;
   // The end of a task may let more instances or a follower wait. Its place is held until they are in the queue.
   const isLimited = ((hasMore && isStartable(job)) || isAwaited) && !isService(spec);
   const failing = isService(spec) ? keepsFailingOn(job, 'blamed') : [];

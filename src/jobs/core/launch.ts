@@ -17,6 +17,7 @@ import { isStranded } from './lost-agents.js';
 import type { Launch } from './placement.js';
 import { hasHealth, isBound, isService } from './policies.js';
 import { withRange } from './ranges.js';
+import { withholdsVolumes } from './restore/first-volumes.js';
 import { addMark } from './restore/take-notes.js';
 import {
   type ControllerState,
@@ -29,7 +30,7 @@ import {
 } from './state.js';
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { roomForVolumes, shareWithVolume, withVolume } from './volumes.js';
-import { jobOfRequest } from '../../base/request-id.js';
+import { agentOfRequest, jobOfRequest } from '../../base/request-id.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;
@@ -146,6 +147,8 @@ function firstReady({ placement, instances, released }: Job, request: string): I
 function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
   const { spec } = job.stored;
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
+
+  if (withholdsVolumes(state, job) && agentOfRequest(offer.request!) === null) return [];
 
   // The scheduler made this offer before it knew that the agent fails, so it must decide again.
   if (isNewlyFailing(state, offer.agentId)) return [];

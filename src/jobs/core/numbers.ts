@@ -7,6 +7,8 @@ export interface Numbering {
   last: number;
   /** Whether any principal has a job of this name, or is about to. */
   readonly isNameTaken: (name: string) => boolean;
+  /** Whether any principal has a job whose first number this is. */
+  readonly isNumberTaken: (number: number) => boolean;
 }
 
 /** Makes sure that the next number can be the name of its job, and returns that name. */

@@ -10,6 +10,7 @@ import { killAfter } from './health.js';
 import { setPhase } from './instances.js';
 import { deliver } from './notify.js';
 import type { Launch } from './placement.js';
+import { takeListChanges } from './restore/findings.js';
 import { takeNotes } from './restore/take-notes.js';
 import type { ControllerState, Instance, Job } from './state.js';
 
@@ -50,7 +51,7 @@ export function recordOf(instance: Instance): StoredInstance {
 /** Collects the changes since the last write. */
 function takeOperations(state: ControllerState): JobOperation[] {
   const { changedJobs, removedJobs, changedInstances, principal, driver } = state;
-  const operations: JobOperation[] = [];
+  const operations = takeListChanges(state.findings);
   const { frameworkId } = driver;
   if (frameworkId !== null && frameworkId !== state.storedFramework) {
     state.storedFramework = frameworkId;
@@ -95,7 +96,7 @@ function hasNewFramework({ driver, storedFramework }: ControllerState): boolean 
 export function hasChangesToStore(state: ControllerState): boolean {
   const { changedJobs, removedJobs, changedInstances, continuations, forgotten } = state;
   const changes = changedJobs.size + removedJobs.size + changedInstances.size + continuations.length + forgotten.length;
-  return changes + state.usedNumber > 0 || hasNewFramework(state);
+  return changes + state.usedNumber > 0 || hasNewFramework(state) || state.findings?.isUnstored === true;
 }
 
 /** Writes the changes since the last write. What depends on them, or on earlier ones, continues when they are stored. */

@@ -150,9 +150,9 @@ function inherited(state: ControllerState, names: readonly string[], effects: Co
 }
 
 /** Without jobs or tasks there is no framework. After a restore, agents may yet report the one to subscribe with. */
-export function needsFramework({ jobs, handedOver, findings, principal }: ControllerState): boolean {
+function needsFramework({ jobs, handedOver, driver, findings, principal }: ControllerState): boolean {
   if (findings?.frameworks.has(principal) === true) return true;
-  return jobs.size + handedOver.size > 0 && findings?.isInGrace !== true;
+  return jobs.size + handedOver.size + driver.tasks.size > 0 && findings?.isInGrace !== true;
 }
 
 function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): void {
@@ -257,6 +257,7 @@ function frameworkRemoved(state: ControllerState): void {
     for (const instance of [...job.instances.values()]) if (instance.task !== null) removeInstance(state, instance);
   }
   state.hasSubscribed = false;
+  state.findings?.frameworks.delete(state.principal);
   subscribeAgain(state, null);
 }
 

@@ -196,8 +196,12 @@ export interface ControllerState {
   readonly mayManage: (role: string) => boolean;
   /** Null if the registry was never restored. */
   findings: Findings | null;
-  /** Returns other findings once agents prove a rollback (restore/rollback.ts). Null for a new registry. */
-  readonly rollback: { check(): Findings | null; awaitsReport(agentId: AgentId, nowMs: number): boolean } | null;
+  /** Returns other findings once agents prove a rollback (restore/rollback.ts). Null for a registry in memory. */
+  readonly rollback: {
+    check(): Findings | null;
+    awaitsReport(agentId: AgentId, nowMs: number): boolean;
+    awaitsOtherAgents(agentId: AgentId, nowMs: number): boolean;
+  } | null;
   /** Offers that wait for the report of their agent's tasks (restore/early-offers.ts). */
   earlyOffers: readonly OfferMessage[];
   /** The principal of the jobs; null without authentication. */

@@ -25,7 +25,8 @@ import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
-import { outdatedText, unadoptedText } from './restore/unadopted.js';
+import { withheldVolumeText } from './restore/first-volumes.js';
+import { listedVolumes, outdatedText, unadoptedText } from './restore/unadopted.js';
 import {
   type ControllerState,
   type Instance,
@@ -170,6 +171,9 @@ function standstillOf(state: ControllerState, job: Job): string | null {
     const { message } = job.stored;
     return `it is held${message === undefined ? '' : `: ${message}`}; mete release ${name} lets it start`;
   }
+
+  const withheld = withheldVolumeText(state, job);
+  if (withheld !== '') return withheld;
   if (job.awaitsAgents && job.ready.size > 0) return 'it waits for agents to report what they have, after a restore';
   if (job.isEarly && !isOver(job)) return `it does not start before ${notBefore}`;
   return null;
@@ -352,7 +356,7 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
     instances_total: instances.size,
     runs: (stored.runs ?? []).map(viewRun),
     versions: viewVersions(job),
-    volumes: (stored.volumes ?? []).map(viewVolume),
+    volumes: listedVolumes(state, job).map(viewVolume),
     range_obstacle: rangeObstacleOf(stored.spec),
     range_size: job.rangeSize ?? 1,
   };

@@ -1,5 +1,6 @@
 /** The connections between controllers and their master. Messages about inherited tasks cross over to another one. */
 import type { LinkId } from '../../base/core.js';
+import { frameworkOfTask } from '../../master/core/frameworks/job-frameworks.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver } from '../../master/shell/drive-master.js';
 import type { Runner } from '../../platform/runner/runner.js';
@@ -98,7 +99,8 @@ export class ControllerLinks {
   prune(controllers: Iterable<Controller>): void {
     this.inherited.prune(controllers, (taskId, { storedFramework }) => {
       const framework = storedFramework === null ? undefined : this.options.state.frameworks.get(storedFramework);
-      return this.owners.findByTask(taskId) !== undefined || framework?.tasks.has(taskId) === true;
+      const isHosted = framework !== undefined && frameworkOfTask(framework, taskId).tasks.has(taskId);
+      return isHosted || this.owners.findByTask(taskId) !== undefined;
     });
   }
 }

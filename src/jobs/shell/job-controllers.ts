@@ -9,7 +9,7 @@ import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.
 import { adoptFramework, createController } from '../core/create.js';
 import type { ControllerEffect, ControllerEvent, JobCall } from '../core/events.js';
 import type { Numbering } from '../core/numbers.js';
-import { needsFramework, reduceController } from '../core/reduce.js';
+import { reduceController } from '../core/reduce.js';
 import type { foundNames } from '../core/restore/findings.js';
 import type { ControllerState } from '../core/state.js';
 import { handOver } from '../core/takeover.js';
@@ -20,7 +20,7 @@ import type { RegistrySpace } from '../../platform/storage/registrar.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { createRunner, type EffectBatch } from '../../platform/runner/runner.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
-import type { MasterState } from '../../master/core/state.js';
+import type { Framework, MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { Admission } from './admission.js';
 import type { JobArchive } from './archive.js';
@@ -66,6 +66,8 @@ export interface JobControllers {
   recover(registrar: MasterRegistrar): void;
   /** For some seconds after a restore, jobs are as old as the backup. This resolves then; it is null at other times. */
   readonly catchingUp: Promise<void> | null;
+  /** The same for the list of services, which is also incomplete in the first seconds of a new registry. */
+  awaitServices(): Promise<void> | null;
   /** The last restore, as the registry has it. */
   readonly restore: StoredRestore | undefined;
   find(name: string): FoundJob | undefined;
@@ -76,6 +78,8 @@ export interface JobControllers {
   list(): FoundJob[];
   /** The id of the framework that runs the jobs of a principal. */
   frameworkOf(principal: string | null): string | undefined;
+  /** The frameworks that ran them before the registry was lost. */
+  predecessorsOf(principal: string | null): readonly Framework[];
   /** The jobs that a restored registry lacks, but whose tasks or volumes are on agents. */
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[];
   /** Gives the archive the jobs that controllers have just removed. Until their next write, neither has them. */
@@ -116,6 +120,7 @@ class Controllers implements JobControllers {
   private readonly numbering: Numbering = {
     last: 0,
     isNameTaken: (name) => this.find(name) !== undefined || this.admission.isPending(name),
+    isNumberTaken: (number) => this.findByNumber(number) !== undefined,
   };
   private registrar: MasterRegistrar | null = null;
   private hasStopped = false;
@@ -134,12 +139,16 @@ class Controllers implements JobControllers {
       lastNumber: () => this.numbering.last,
       principals: () => this.controllers.keys(),
       reportAgents: () => this.reportAgents(true),
-      store: (restore) => this.store([{ type: 'SET_JOB_RESTORE', restore }], () => undefined),
+      store: (operation) => this.store([operation], () => undefined),
     });
   }
 
   get catchingUp(): Promise<void> | null {
     return this.restoreDriver.catchingUp;
+  }
+
+  awaitServices(): Promise<void> | null {
+    return this.restoreDriver.awaitServices();
   }
 
   get policy(): JobPolicy {
@@ -193,6 +202,11 @@ class Controllers implements JobControllers {
 
   frameworkOf(principal: string | null): string | undefined {
     return this.stateOf(principal)?.driver.frameworkId ?? undefined;
+  }
+
+  predecessorsOf(principal: string | null): readonly Framework[] {
+    const id = this.stateOf(principal)?.driver.frameworkId ?? null;
+    return (id === null ? undefined : this.options.state.frameworks.get(id))?.predecessors ?? [];
   }
 
   archiveRemoved(): void {
@@ -321,12 +335,10 @@ class Controllers implements JobControllers {
     else this.archive.afterWrites(store);
   }
 
-  /** Also tears down the frameworks of jobs that no controller will subscribe with, as after the loss of a registry. */
   private reportAgents(isForced: boolean): void {
     this.restoreDriver.checkRollback();
 
-    const { state: master, driver, log } = this.options;
-    const { findings } = this.restoreDriver;
+    const { findings, rollback } = this.restoreDriver;
     const wasSettled = findings?.isSettled ?? true;
     const list = this.listAgents(isForced, this.options.clock.nowMs());
     if (list === null) return;
@@ -335,13 +347,19 @@ class Controllers implements JobControllers {
     for (const principal of findings?.principals ?? []) adoptFramework(this.controllerOf(principal).state);
     if (findings?.isSettled === true && !wasSettled) this.restoreDriver.settleSoon(findings);
 
-    const controllers = [...this.controllers.values()];
-    for (const each of controllers) each.push({ type: 'AgentsChanged', at: each.now(), list });
-    for (const frameworkId of new Set(list.tasks.map((task) => task.frameworkId))) {
-      const isOwned = controllers.some(
-        ({ state }) => state.driver.frameworkId === frameworkId && needsFramework(state),
-      );
-      if (isOwned || master.frameworks.get(frameworkId)?.recovered !== true) continue;
+    // A controller kills the tasks of deleted jobs. A teardown would also end what other agents have yet to report.
+    if (rollback === null) this.endFormerCluster(list);
+    else for (const { principal } of list.tasks) this.controllerOf(principal);
+
+    for (const each of this.controllers.values()) each.push({ type: 'AgentsChanged', at: each.now(), list });
+  }
+
+  /** The jobs of a registry in memory end with its master. */
+  private endFormerCluster({ tasks }: AgentList): void {
+    const { state: master, driver, log } = this.options;
+    for (const frameworkId of new Set(tasks.map((task) => task.frameworkId))) {
+      if (master.frameworks.get(frameworkId)?.recovered !== true) continue;
+
       log('warn', 'ending the instances of jobs that the registry does not have', { framework: frameworkId });
       driver.operate({ type: 'TEARDOWN', frameworkId }, () => undefined);
     }

@@ -5,7 +5,7 @@ import type { MasterState } from '../../master/core/state.js';
 import type { MasterRegistrar } from '../../master/shell/drive-master.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { StoredRestore } from '../../protocol/stored/jobs.js';
+import type { JobOperation } from '../../protocol/stored/jobs.js';
 import { AGENT_POLL_MS } from '../core/agent-watch.js';
 import { isLost, isService } from '../core/policies.js';
 import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
@@ -28,7 +28,7 @@ interface RestoredJobs extends PresentJobs {
   readonly principals: () => Iterable<string | null>;
   /** Sends a new list of agents to the controllers. */
   readonly reportAgents: () => void;
-  readonly store: (restore: StoredRestore) => void;
+  readonly store: (operation: JobOperation) => void;
 }
 
 export class RestoreDriver {
@@ -43,11 +43,11 @@ export class RestoreDriver {
     private readonly jobs: RestoredJobs,
   ) {}
 
-  load({ registry, previousLeader }: MasterRegistrar): void {
+  load({ registry, previousLeader, isInMemory }: MasterRegistrar): void {
     this.findings = createFindings(registry.jobs);
 
-    // A new registry, such as one in memory, is no earlier state of the cluster.
-    if (previousLeader === undefined) return;
+    // A master without storage begins a new cluster at each start.
+    if (isInMemory === true && previousLeader === undefined) return;
     this.rollback = new RollbackWatch(this.options.state, registry, this.findings, this.jobs);
   }
 
@@ -68,16 +68,37 @@ export class RestoreDriver {
   }
 
   /** The next leader reads the evidence again, unless the controllers have had the time to store what follows from it. */
-  settleSoon({ restoredMs, skipped }: Findings): void {
+  settleSoon({ skipped }: Findings): void {
     const { clock, log, mayAct } = this.options;
     this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
       if (!mayAct()) return;
 
-      this.jobs.store({ atMs: restoredMs, settled: true, skipped: { ...skipped } });
+      this.jobs.store({ type: 'AMEND_JOB_RESTORE', fields: { settled: true, skipped: { ...skipped } } });
       for (const job of this.missingNames(() => true)) {
         log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
       }
     });
+  }
+
+  /** Resolves when the services that agents may be about to report are listed; null if they are. */
+  awaitServices(): Promise<void> | null {
+    return this.mayLackJobs() ? this.awaitFirstReports() : this.catchingUp;
+  }
+
+  private mayLackJobs(): boolean {
+    return !this.hasStopped && this.rollback?.mayLackJobs(this.options.clock.nowMs()) === true;
+  }
+
+  private async awaitFirstReports(): Promise<void> {
+    while (this.mayLackJobs()) await this.pause();
+
+    if (!this.hasStopped) this.jobs.reportAgents();
+    await this.catchingUp;
+  }
+
+  private pause(): Promise<void> {
+    const { clock } = this.options;
+    return new Promise((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
   }
 
   checkRollback(): void {
@@ -85,10 +106,13 @@ export class RestoreDriver {
     const findings = this.rollback?.check() ?? null;
     if (findings === null || findings === this.findings || !mayAct()) return;
 
-    log('warn', 'the registry was rolled back: agents have newer tasks or volumes; adopting them as after a restore');
+    log(
+      'warn',
+      'the registry was rolled back or lost: agents have newer tasks or volumes; adopting them as after a restore',
+    );
     this.findings = findings;
     this.cancelSettling?.();
-    this.jobs.store({ atMs: findings.restoredMs });
+    this.jobs.store({ type: 'SET_JOB_RESTORE', restore: { atMs: findings.restoredMs } });
     this.beginCatchUp(findings);
   }
 
@@ -111,12 +135,9 @@ export class RestoreDriver {
   }
 
   private async awaitCatchUp(): Promise<void> {
-    const { clock } = this.options;
     const isBehind = (): boolean =>
       this.findings!.isInGrace || [...this.jobs.principals()].some((one) => !this.findings!.caughtUp.has(one));
-    while (isBehind() && !this.hasStopped) {
-      await new Promise<void>((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
-    }
+    while (isBehind() && !this.hasStopped) await this.pause();
     this.catchingUp = null;
   }
 }

@@ -10,6 +10,7 @@ import { withFields } from '../../base/with-fields.js';
 import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { isDryRun, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
+import { withheldVolumeText } from '../core/restore/first-volumes.js';
 import { noticeOf, summarizeJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
@@ -33,7 +34,7 @@ import { QueueView } from './queue-view.js';
 import { CHANGES, countParameter, parameterIn, type ReadCall, someIndicesIn } from './read-request.js';
 import { listRecords } from './record-route.js';
 import { searchJobs } from './search-jobs.js';
-import { createServiceStreams } from './service-streams.js';
+import { createServiceStreams, isWatching } from './service-streams.js';
 import { JobSession } from './session.js';
 import type { FileStore } from './store/file-store.js';
 import { confirmFiles, confirmRollback } from './store/job-files.js';
@@ -168,7 +169,8 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
     const exchange = audit.watch(given, { action: `${type}_JOB`, details, isHidden });
     const warningOf = (job: string): string | null => {
       const found = session.find(job);
-      return warnings.get(job) ?? (found === undefined ? null : noticeOf(found.state, found.job) || null);
+      const notice = found && (withheldVolumeText(found.state, found.job) || noticeOf(found.state, found.job));
+      return warnings.get(job) ?? (notice || null);
     };
     const isMissing = !isSubmission(call) && session.find(call.name) === undefined;
     const past = isMissing ? await session.findPast(name) : undefined;
@@ -197,7 +199,7 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
       const principal = authenticatePrincipal(access, exchange, method === 'GET' ? 'readonly' : 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
       if (jobs === null) return respondRejection(exchange, 404, { message: NO_JOBS });
-      // A workflow would act on the outdated result of a job. Load balancers need their addresses at once.
+      // A workflow would act on the outdated result of a job. For services, see `serviceReads`.
       if (jobs.catchingUp !== null && !path.startsWith('/services')) await jobs.catchingUp;
 
       const { certificate } = exchange.request;
@@ -214,15 +216,25 @@ function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
   const toJson = ({ job }: FoundJob): string =>
     JSON.stringify({ ...viewService(job), ports: job.stored.spec.ports ?? [] } satisfies ListedService);
   const streams = createServiceStreams(toJson, (listener) => jobs!.onServiceChange(listener));
+
+  // While agents report, a load balancer must not drop what the registry lacks. Other clients get what is known.
+  const awaitList = (exchange: Exchange, isKnown: () => boolean): Promise<void> | null =>
+    isWatching(exchange) || !isKnown() ? jobs!.awaitServices() : null;
+
   return {
-    '/services': (exchange, session) => {
+    '/services': async (exchange, session) => {
+      const list = (): FoundJob[] => session.list().filter(({ job }) => hasAddresses(job.stored.spec));
+      await awaitList(exchange, () => list().length > 0);
+
       streams.respond(exchange, (textOf) => {
-        const visible = session.list().filter(({ job }) => hasAddresses(job.stored.spec));
+        const visible = list();
         visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
         return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]), ']}'];
       });
     },
-    '/services/:name': (exchange, session, name) => {
+    '/services/:name': async (exchange, session, name) => {
+      await awaitList(exchange, () => session.find(name) !== undefined);
+
       const isAnswered = streams.respond(exchange, (textOf) => {
         const found = session.find(name);
         return found === undefined ? null : [textOf(found)];

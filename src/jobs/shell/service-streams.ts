@@ -31,7 +31,7 @@ export interface ServiceStreams {
   respond(exchange: Exchange, read: Read): boolean;
 }
 
-function isWatching({ request }: Exchange): boolean {
+export function isWatching({ request }: Exchange): boolean {
   const watch = new URLSearchParams(request.query).get('watch');
   return request.method === 'GET' && watch !== null && watch !== 'false' && watch !== '0';
 }

@@ -138,7 +138,7 @@ export class JobSession {
 
   view(found: FoundJob, limit: number, indices?: readonly number[]): JobView {
     const view = viewJob(found.state, found.job, limit, indices);
-    return withTaskOrigins(view, found, (principal) => this.jobs.frameworkOf(principal || null));
+    return withTaskOrigins(view, found, this.jobs);
   }
 
   /** Whether a job with this name or number exists that the client may not view. */

@@ -1,15 +1,16 @@
 /**
  * Clients look for the tasks of a job in its framework, and since its creation. A takeover leaves tasks in another
- * framework, and a job that is submitted again after a restore has tasks that are older than itself.
+ * framework, and a job that is submitted again after a restore has tasks that are older than itself. These may be
+ * in a framework that the registry has lost.
  */
 import { defined } from '../../base/defined.js';
 import type { InstanceView, JobView } from '../../protocol/job-responses.js';
 import { launchMsIn } from '../../protocol/legacy-text.js';
 import { rangeTaskOf } from '../../protocol/messages/ranges.js';
 import type { FoundJob } from './found-job.js';
+import type { JobControllers } from './job-controllers.js';
 
-/** The framework of a principal's jobs; '' stands for no principal. */
-type FrameworkOf = (principal: string) => string | undefined;
+type Frameworks = Pick<JobControllers, 'frameworkOf' | 'predecessorsOf'>;
 
 function firstLaunchOf({ state, job: { stored, instances } }: FoundJob): number | undefined {
   if (state.findings === null) return undefined;
@@ -19,17 +20,28 @@ function firstLaunchOf({ state, job: { stored, instances } }: FoundJob): number 
   return firstMs < stored.createdMs ? firstMs / 1000 : undefined;
 }
 
-export function withTaskOrigins(view: JobView, found: FoundJob, frameworkOf: FrameworkOf): JobView {
+export function withTaskOrigins(view: JobView, found: FoundJob, frameworks: Frameworks): JobView {
+  const frameworkOf = (principal: string): string | undefined => frameworks.frameworkOf(principal || null);
   const { stored, versions } = found.job;
   const { inherited = {}, principal = '' } = stored;
   const deployers = [stored, ...versions].flatMap(({ deployedBy }) => deployedBy ?? []);
   const others = [...new Set([...Object.values(inherited), ...deployers])].filter((other) => other !== principal);
-  const former = others.flatMap((other) => frameworkOf(other) ?? []);
+  const predecessors = [principal, ...others].flatMap((one) => frameworks.predecessorsOf(one || null));
+  const former = [...others.flatMap((other) => frameworkOf(other) ?? []), ...predecessors.map(({ id }) => id)];
+
+  const lostHosts = new Map<string, string>();
+  for (const { id, tasks, completedTasks } of predecessors) {
+    for (const task of [...tasks.values(), ...completedTasks.toArray()]) lostHosts.set(task.id, id);
+  }
 
   const withFramework = (instance: InstanceView): InstanceView => {
     const id = instance.task_id;
-    const host = id === null ? undefined : (inherited[id] ?? inherited[rangeTaskOf(id) ?? id]);
-    return host === undefined ? instance : { ...instance, ...defined({ framework_id: frameworkOf(host) }) };
+    if (id === null) return instance;
+
+    const taskId = rangeTaskOf(id) ?? id;
+    const host = inherited[id] ?? inherited[taskId];
+    const frameworkId = lostHosts.get(taskId) ?? (host === undefined ? undefined : frameworkOf(host));
+    return { ...instance, ...defined({ framework_id: frameworkId }) };
   };
 
   const timed = { ...view, ...defined({ first_launch: firstLaunchOf(found) }) };

@@ -5,9 +5,13 @@ import type { AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/m
 import type { MasterEffect } from './events.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 
-/** Sends an event to a framework, if it is connected. */
+/** Sends an event to a framework, if it is connected. Otherwise its successor gets the statuses of its tasks. */
 export function toFramework(framework: Framework, message: SchedulerEvent, effects: MasterEffect[]): void {
-  if (framework.link === null) return;
+  if (framework.link === null) {
+    if (framework.successor !== null && message.type === 'UPDATE') toFramework(framework.successor, message, effects);
+    return;
+  }
+
   framework.counters.events[message.type]++;
   effects.push({ type: 'Send', link: framework.link, message });
 }

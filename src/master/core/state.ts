@@ -67,6 +67,10 @@ export interface Framework {
   active: boolean;
   /** Whether the framework is known only from an agent's report, and has not yet subscribed to this master. */
   recovered: boolean;
+  /** Of a recovered framework of jobs: the subscribed one that stands in for it (frameworks/job-frameworks.ts). */
+  successor: Framework | null;
+  /** The frameworks whose `successor` this is. */
+  predecessors: readonly Framework[];
   registeredMs: number;
   reregisteredMs: number;
   /** When the framework was removed; null until then. */

@@ -15,6 +15,7 @@ export function emptyStore(): MemoryStore {
 export function createMemoryBackend(store: MemoryStore = emptyStore()): RegistryBackend {
   return {
     location: 'memory',
+    isInMemory: true,
     load: () => Promise.resolve(store.version === 0 ? null : { version: store.version, entries: [...store.entries] }),
     commit(expectedVersion, writes) {
       if (store.version !== expectedVersion) return Promise.reject(conflict('memory', expectedVersion, store.version));

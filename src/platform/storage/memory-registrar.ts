@@ -7,6 +7,7 @@ export function createMemoryRegistrar(later: (callback: () => void) => void = se
   const registry = emptyRegistry();
   return {
     registry,
+    isInMemory: true,
     store(operations, done) {
       const outcomes = operations.map((operation) => applyToRegistry(registry, operation));
       later(() => {

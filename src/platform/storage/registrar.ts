@@ -42,6 +42,8 @@ export interface Registrar {
   readonly registry: Registry;
   /** The id of the master that led before this one; absent: none did. */
   readonly previousLeader?: string | undefined;
+  /** The registry ends with the process. */
+  readonly isInMemory?: boolean;
   /** Stores operations in order. A rejected operation does not affect the others. */
   store(operations: readonly RegistryOperation[], done: Stored): void;
   /** Metrics with the names of Mesos, `registrar/…`. */
@@ -151,6 +153,10 @@ class StoringRegistrar implements Registrar {
     this.version = opened.version;
     this.previousLeader = opened.previousLeader;
     this.readCapacity();
+  }
+
+  get isInMemory(): boolean {
+    return this.options.backend.isInMemory === true;
   }
 
   space(): RegistrySpace {

@@ -217,6 +217,16 @@ export const jobFrameworks = longList(
 
 export const jobNumbers = object({ last: since(4, integer('The highest one so far.')) }, 'The numbers of jobs.');
 
+const deletedJob = object(
+  {
+    name: text('Name.'),
+    role: text('Role.'),
+    principal: optional(text('Whose tasks end; empty: those without a principal; absent: all in the role.')),
+  },
+  'A job that a user has deleted since a restore.',
+);
+export type DeletedJob = Type.Static<typeof deletedJob>;
+
 export const jobRestore = object(
   {
     atMs: since(6, timeMs('When the backup was restored.', 'at')),
@@ -230,6 +240,8 @@ export const jobRestore = object(
         ),
       ),
     ),
+    unreported: since(10, optional(longList(agentId, 'Agents of the backup that new volumes still wait for.'))),
+    deleted: since(10, optional(longList(deletedJob, 'Their earlier tasks end when an agent reports them.'))),
   },
   'The last restore. Agents may have earlier tasks and volumes that the registry lacks.',
 );
@@ -282,6 +294,8 @@ export type JobOperation =
       readonly removed: readonly number[];
     }
   | { readonly type: 'SET_JOB_RESTORE'; readonly restore: StoredRestore }
+  /** Replaces some fields of the last restore. */
+  | { readonly type: 'AMEND_JOB_RESTORE'; readonly fields: Omit<StoredRestore, 'atMs'> }
   /** Raises the highest number. */
   | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
@@ -338,6 +352,7 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
     case 'USE_JOB_NUMBERS':
       return [NUMBERS];
     case 'SET_JOB_RESTORE':
+    case 'AMEND_JOB_RESTORE':
       return [RESTORE];
   }
 }
@@ -411,6 +426,11 @@ export function jobNameIn(key: string): string {
   return end < 0 ? key.slice(begin) : key.slice(begin, end);
 }
 
+/** Masters before 0.7.0 cannot read these lists. */
+function withoutEmptyLists({ unreported = [], deleted = [], ...rest }: StoredRestore): StoredRestore {
+  return { ...rest, ...(unreported.length > 0 ? { unreported } : {}), ...(deleted.length > 0 ? { deleted } : {}) };
+}
+
 /** Applies an operation; returns whether it changed anything. */
 export function applyJobOperation(registry: JobRegistry, operation: JobOperation): boolean {
   const { jobs, frameworks } = registry;
@@ -421,6 +441,9 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
     case 'SET_JOB_RESTORE':
       registry.restore = operation.restore;
       return true;
+    case 'AMEND_JOB_RESTORE':
+      registry.restore &&= withoutEmptyLists({ ...registry.restore, ...operation.fields });
+      return registry.restore !== undefined;
     case 'SET_JOB': {
       const { job } = operation;
       const { instances = new Map(), versions = new Map() }: Partial<JobEntry> = jobs.get(job.spec.name) ?? {};

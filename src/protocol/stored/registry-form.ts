@@ -343,6 +343,7 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
+    case 'AMEND_JOB_RESTORE':
     case 'USE_JOB_NUMBERS':
       return keysOfJobOperation(operation, keysOfJob);
     default:

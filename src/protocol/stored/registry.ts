@@ -188,6 +188,7 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
+    case 'AMEND_JOB_RESTORE':
     case 'USE_JOB_NUMBERS':
       return applyJobOperation(registry.jobs, operation) ? CHANGED : UNCHANGED;
     default: {

@@ -348,7 +348,11 @@ test('clients find the tasks that a job has taken back, although they are older 
   assertUndisturbed(on, restore, () => on.apply(WEB));
 
   const { state } = on.cluster.jobs!;
-  const view = withTaskOrigins(on.view(), { state, job: state.jobs.get('web')! }, () => undefined);
+  const view = withTaskOrigins(
+    on.view(),
+    { state, job: state.jobs.get('web')! },
+    { frameworkOf: () => undefined, predecessorsOf: () => [] },
+  );
   const tasks = on.infos().map(({ name, taskId }) => ({ name, id: String(taskId) }) as TaskJson);
   assert.equal(instanceTasks(view, [...tasks, { name: 'web.0', id: 'web.0.1' } as TaskJson]).length, 2);
 });

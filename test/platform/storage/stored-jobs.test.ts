@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../property.js';
 import type { FrameworkId } from '../../../src/protocol/schema/schema.js';
-import type { JobOperation, StoredInstance, StoredJob } from '../../../src/protocol/stored/jobs.js';
+import type { JobOperation, StoredInstance, StoredJob, StoredRestore } from '../../../src/protocol/stored/jobs.js';
 import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { restoreRegistry, snapshotRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import { readRegistry, RegistryForm } from '../../../src/protocol/stored/registry-form.js';
@@ -138,4 +138,17 @@ test('a shared entry lasts as long as a job or version uses it', () => {
     }),
     { numRuns: seedCount(15) },
   );
+});
+
+test('a restore needs the format of 0.7.0 only if it lists agents or deleted jobs', () => {
+  const amended = (fields: Omit<StoredRestore, 'atMs'>): [unknown, unknown] => {
+    const restore: JobOperation = { type: 'SET_JOB_RESTORE', restore: { atMs: 1.7e12, settled: true } };
+    const { entries } = stored([[restore], [{ type: 'AMEND_JOB_RESTORE', fields }]]);
+    const { form } = JSON.parse(Buffer.from(entries.get('head')!).toString()) as { form: number };
+    return [form, readRegistry([...entries], 'memory').registry.jobs.restore];
+  };
+  const deleted = [{ name: 'web', role: '*', principal: '' }];
+
+  assert.deepEqual(amended({ unreported: [], deleted: [] }), [6, { atMs: 1.7e12, settled: true }]);
+  assert.deepEqual(amended({ deleted }), [10, { atMs: 1.7e12, settled: true, deleted }]);
 });

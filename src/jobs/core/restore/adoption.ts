@@ -5,9 +5,11 @@
  * 1. Each index has the state of its latest task, unless a user has cancelled or requeued it later.
  * 2. A task from before the restore is killed only if its index has had a later one, or was stopped after its launch.
  * 3. A job takes only what has its name and role, and its principal or one whose jobs it may take over.
- * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
+ * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance. A new
+ *    volume waits longer (first-volumes.ts).
  * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
- * 6. What a job of its name does not take stays as it is, and the job names it.
+ * 6. What a job of its name does not take stays as it is, and the job names it. That includes a second volume of an
+ *    index, and the task on it.
  * 7. No instance returns to an earlier version than has used its volume (later-versions.ts).
  *
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
@@ -45,7 +47,7 @@ import { misdatedTest } from './misdated.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
-import { mayAdopt } from './unadopted.js';
+import { mayAdopt, storedVolumeOf } from './unadopted.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
@@ -53,24 +55,32 @@ const OTHER_REVISION = 0;
 const RETURNED = 'a restore has returned it to the version of the backup';
 const RUNS_LATER = 'a restore has given it instances that run a later description than that of the backup';
 
+function usesOtherVolume({ stored: { volumes = [] } }: Job, { task, index }: FoundTask): boolean {
+  const own = volumes.find((volume) => volume.index === index);
+  const used = task.resources.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
+  return own !== undefined && used.length > 0 && !used.includes(idOf(own));
+}
+
 function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' | 'reject' | 'leave' {
   const { spec, createdMs } = job.stored;
-  const { task, principal, role } = found;
+  const { task, role } = found;
   const launchMs = launchMsIn(task.id);
   const isEarlier = launchMs < createdMs;
-  const isInOtherFramework = principal === state.principal && task.framework.id !== state.driver.frameworkId;
-  if (role !== roleOf(job) || !mayAdopt(state, found) || isInOtherFramework) return 'leave';
+  if (role !== roleOf(job) || !mayAdopt(state, found)) return 'leave';
 
   // The end of other work with this name must not become the result of the job.
   const isSameWork = runsSpec(spec, task.extras.labels) ?? !(isEarlier && isNumberName(spec.name));
   if (!isService(spec) && !isSameWork && spec.schedule === undefined && (isEarlier || isOver(job))) return 'leave';
 
   const index = found.index + (finishedInRange(task) ?? 0);
+  if (isStoppedSince(job, index, launchMs)) return 'reject';
+  if (usesOtherVolume(job, found)) return 'leave';
+
   const instance = job.instances.get(index);
   // A master may have given a task up that its agent still runs.
   const isGivenUp = instance?.task === null && instance.ended?.cause === 'lost' && spec.gang !== true;
   const isReplaced = isGivenUp ? lastLaunchOf(instance) > launchMs : lastLaunchOf(instance) >= launchMs;
-  if (isReplaced || isStoppedSince(job, index, launchMs)) return 'reject';
+  if (isReplaced) return 'reject';
 
   // An update must not begin before the predecessors have ended.
   if (job.isHeld && !isSameWork) return 'leave';
@@ -203,16 +213,14 @@ function adoptVolumes(state: ControllerState, findings: Findings, job: Job): voi
   if (spec.volume === undefined) return;
 
   for (const found of foundVolumes(findings, spec.name)) {
-    const { id, index, agent, resource, principal, role } = found;
+    const { id, index, role } = found;
     const { volumes = [] } = job.stored;
     const own = volumes.find((volume) => volume.index === index);
     const isLatest = own === undefined || launchMsIn(idOf(own)) < launchMsIn(id);
     if (!isLatest || role !== roleOf(job) || !mayAdopt(state, found)) continue;
 
-    const reservation = resource.reservations?.at(-1);
-    const reserved = reservation?.type === 'DYNAMIC' && (reservation.principal ?? null) === principal;
     const others = volumes.filter((volume) => volume !== own);
-    amend(state, job, { volumes: [...others, { index, agentId: agent.id, resource, reserved, exists: true }] });
+    amend(state, job, { volumes: [...others, storedVolumeOf(found)] });
 
     const instance = job.instances.get(index);
     if (instance !== undefined) updateRequest(state, instance);
@@ -267,6 +275,9 @@ export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effec
     const wasWaiting = given.awaitsAgents;
     const [job, hasAdopted] = adoptAll(state, findings, given, effects);
     if (state.jobs.get(job.stored.spec.name) !== job) continue;
+
+    // The wait for a new volume may have begun or ended.
+    if (job.stored.spec.volume !== undefined && job.ready.size > 0) state.changedDemand.add(job);
 
     job.awaitsAgents = awaitsAgents(findings, job);
     if (!job.awaitsAgents) findings.evidence.get(job.stored.spec.name)?.attempts.clear();

@@ -174,7 +174,7 @@ function addIfLost(state: ControllerState, findings: Findings, name: string, eff
 
   const ports = running.at(-1)?.task.extras.discovery?.ports?.flatMap((port) => port.name ?? []);
   const frameworkId = attempts.at(-1)?.frameworkId ?? note?.frameworkId;
-  // Only that framework can adopt the tasks of an agent that reports late, and clients look for their output there.
+  // Clients look for the output of its tasks in that framework.
   if (frameworkId !== undefined && state.driver.frameworkId === null)
     findings.frameworks.set(state.principal, frameworkId);
 

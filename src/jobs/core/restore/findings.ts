@@ -7,8 +7,8 @@ import { launchMsIn } from '../../../protocol/legacy-text.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
-import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import type { JobRegistry } from '../../../protocol/stored/jobs.js';
+import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
+import type { DeletedJob, JobOperation, JobRegistry } from '../../../protocol/stored/jobs.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
@@ -17,7 +17,7 @@ import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
  * A restored master starts nothing until its first list of the agents after this time: those that have joined after the
  * backup cannot be awaited by id.
  */
-const RESTORE_GRACE_MS = 7_500;
+export const RESTORE_GRACE_MS = 7_500;
 
 /** So many numbers count as given in each second since the backup. Then two restores of one backup differ, too. */
 const LOST_NUMBERS_PER_SECOND = 10;
@@ -54,6 +54,12 @@ export interface Findings extends AllEvidence {
   areAgentsAwaited: boolean;
   /** This leader or a former one has waited for the agents. */
   isSettled: boolean;
+  /** The agents of the backup that no leader has seen since, until their timeout; null before the first list. */
+  unreported: readonly AgentId[] | null;
+  /** The jobs that users have deleted since the restore (deletions.ts), the oldest first. */
+  deleted: readonly DeletedJob[];
+  /** The registry lacks a change of these two lists. */
+  isUnstored: boolean;
   /** The tasks that no job has adopted, and those that a lost or held job needs later; by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
   /** The statuses that call tasks of the backup lost. They count only if no agent reports the real end. */
@@ -72,7 +78,7 @@ export interface Findings extends AllEvidence {
 export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Findings | null {
   if (restore === undefined) return null;
 
-  const { atMs, settled = false } = restore;
+  const { atMs, settled = false, unreported = [], deleted = [] } = restore;
   const changes = [...jobs.values()].flatMap(({ job }) =>
     job.changedMs > atMs || isLost(job.spec) ? [] : job.changedMs,
   );
@@ -94,6 +100,9 @@ export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Find
     isInGrace: !settled,
     areAgentsAwaited: true,
     isSettled: settled,
+    unreported: settled ? unreported : null,
+    deleted,
+    isUnstored: false,
     tasks: new Map(),
     missing: new Map(),
     decided: new Set(),
@@ -101,6 +110,15 @@ export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Find
     volumes: new Map(),
     frameworks: new Map(),
   };
+}
+
+/** The write that stores the lists, if they have changed. A leader awaits all agents until the restore is settled. */
+export function takeListChanges(findings: Findings | null): JobOperation[] {
+  if (findings?.isUnstored !== true) return [];
+
+  findings.isUnstored = false;
+  const unreported = findings.isSettled ? [...(findings.unreported ?? [])] : [];
+  return [{ type: 'AMEND_JOB_RESTORE', fields: { unreported, deleted: [...findings.deleted] } }];
 }
 
 /** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
@@ -122,6 +140,13 @@ export function isUndecided(findings: Findings | null, taskId: TaskId): boolean 
   return owner !== null && (predatesRestore(findings, taskId) || findings.tasks.get(owner.name)?.has(taskId) === true);
 }
 
+function isOfDeletedJob(findings: Findings, name: string, { id, role, framework }: Task): boolean {
+  const { principal = '' } = framework.info;
+  const isItsJob = (job: DeletedJob): boolean =>
+    job.name === name && job.role === role && (job.principal ?? principal) === principal;
+  return predatesRestore(findings, id) && findings.deleted.some(isItsJob);
+}
+
 /** Notes what an agent has. Ended tasks count until their status is acknowledged. */
 export function collectFindings(findings: Findings, agent: Agent): void {
   const { tasks, volumes, frameworks } = findings;
@@ -130,8 +155,13 @@ export function collectFindings(findings: Findings, agent: Agent): void {
     const owner = framework.info.runsJobs === true ? ownerIn(id) : null;
     if (owner === null) continue;
 
-    // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.
     const { name, index } = owner;
+    if (isOfDeletedJob(findings, name, task)) {
+      findings.decided.add(id);
+      tasks.get(name)?.delete(id);
+    }
+
+    // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.
     if (!isUndecided(findings, id) && tasks.get(name)?.has(id) !== true) continue;
 
     const principal = framework.info.principal ?? null;
@@ -169,6 +199,14 @@ function areReportsAwaited({ isSettled, isHistoryAwaited }: Findings, { reports,
   return [...reports.unrequested, ...reports.requested].some((id) => (agents.get(id)?.link ?? null) !== null);
 }
 
+/** Returns whether the list has changed. */
+function updateUnreported(findings: Findings, { recoveredAgents, settings }: MasterState, leadingMs: number): boolean {
+  const before = findings.unreported;
+  const awaited = leadingMs < settings.agentReregisterTimeoutMs ? (before ?? [...recoveredAgents.keys()]) : [];
+  findings.unreported = awaited.filter((id) => recoveredAgents.has(id));
+  return findings.unreported.length !== before?.length;
+}
+
 /** Ends the waits whose time is over, and forgets the volumes of removed agents. Returns whether there is news. */
 export function updateFindings(
   findings: Findings,
@@ -176,10 +214,13 @@ export function updateFindings(
   leadingMs: number,
   isOverdue: boolean,
 ): boolean {
-  const { isInGrace, areAgentsAwaited } = findings;
+  const { isInGrace, areAgentsAwaited, isSettled } = findings;
   findings.isInGrace &&= leadingMs < RESTORE_GRACE_MS;
   findings.areAgentsAwaited = !isOverdue && (master.recoveredAgents.size > 0 || areReportsAwaited(findings, master));
   findings.isSettled ||= !findings.isInGrace && !findings.areAgentsAwaited;
+
+  const hasReports = updateUnreported(findings, master, leadingMs);
+  findings.isUnstored ||= isSettled ? hasReports : findings.isSettled && findings.unreported!.length > 0;
 
   const hasResults = collectCompleted(findings, master);
 
@@ -189,7 +230,7 @@ export function updateFindings(
       if (!mayExist) volumes.delete(id);
     }
   }
-  return hasResults || isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
+  return hasResults || hasReports || isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
 }
 
 /** The unadopted tasks of a job that their agents still have. */

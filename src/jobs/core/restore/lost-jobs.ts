@@ -101,7 +101,7 @@ export function addLostJob(
     attempts.reduce((first, { id, startedMs }) => Math.min(first, launchMsIn(id), startedMs), state.nowMs);
   const given = run?.number ?? (isNumberName(name) ? Number(name) : 0);
   skipNumbers(state, given);
-  const number = given === 0 || state.byNumber.has(given) ? takeNumbers(state, numbersOf(spec)) : given;
+  const number = given === 0 || state.numbering.isNumberTaken(given) ? takeNumbers(state, numbersOf(spec)) : given;
   const owner = defined({ principal: state.principal ?? undefined, key: run?.key });
   const job = addJob(state, {
     spec,

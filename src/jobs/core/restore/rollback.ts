@@ -1,20 +1,21 @@
 /**
- * Detects that the registry was rolled back without `mete registry restore`, as with the snapshot of a disk. From then
- * on, the master behaves as after a restore.
+ * Detects that the registry was rolled back without `mete registry restore`, as with the snapshot of a disk, or that
+ * it was lost and is new. From then on, the master behaves as after a restore.
  *
  * A launch is stored before it is sent. So these things on an agent prove that the registry has lost writes:
  *
- * 1. A task with a job number that the registry has not given, or with a later version of a job.
+ * 1. A task with a job number that the registry has not given to its job, or with a later version of a job.
  * 2. A task of the stored version of a job that is later than the stored task of its index.
  * 3. A volume of a job that the registry lists neither for a job nor for an agent.
  * 4. A task that has succeeded, although its index has yet to start.
+ * 5. A task in a framework that the registry does not have, unless it has the job: a teardown replaces a framework.
  *
  * The tasks of jobs that were stopped or deleted are no proof, since the registry has known them. A launch waits only
  * for the report of its own agent (early-offers.ts).
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
-import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import type { ControllerEffects } from '../events.js';
@@ -22,7 +23,7 @@ import { isBatch, isService } from '../policies.js';
 import { type ControllerState, hasResult, isRegular, type Job } from '../state.js';
 import { withholdStaleLimit } from '../time-limits.js';
 import { idOf } from '../volumes.js';
-import { createFindings, type Findings, ownerIn, predatesRestore } from './findings.js';
+import { createFindings, type Findings, ownerIn, predatesRestore, RESTORE_GRACE_MS } from './findings.js';
 import { runBeginMs, runIn } from './job-run.js';
 import { lastLaunchOf } from './replay.js';
 import { type Stamp, stampIn, stampOf } from './task-stamp.js';
@@ -89,6 +90,9 @@ export class RollbackWatch {
   private readonly lastNumber: number;
   private readonly restoredMs: number;
   private readonly stamps = new Map<string, Stamp>();
+  private readonly namesByNumber = new Map<number, string>();
+  private readonly frameworks: ReadonlySet<FrameworkId>;
+  private readonly isNewRegistry: boolean;
   private readonly volumes = new Set<string>();
   private readonly examined = new Set<AgentId>();
   /** Their jobs were deleted, so they end also after a rollback. */
@@ -99,16 +103,19 @@ export class RollbackWatch {
 
   constructor(
     private readonly master: MasterState,
-    { jobs, identities }: Registry,
+    { jobs, identities, agents }: Registry,
     private findings: Findings | null,
     private readonly present: PresentJobs,
   ) {
     this.jobs = jobs;
     this.lastNumber = jobs.lastNumber;
+    this.frameworks = new Set(jobs.frameworks.values());
+    this.isNewRegistry = jobs.lastNumber + agents.size === 0;
     this.restoredMs = findings?.isSettled === false ? Infinity : (findings?.restoredMs ?? 0);
     for (const { volumes } of identities.values()) for (const { id } of volumes) this.volumes.add(id);
     for (const [name, { job }] of jobs.jobs) {
       this.stamps.set(name, stampOf(job));
+      if (job.number !== undefined) this.namesByNumber.set(job.number, name);
       for (const volume of job.volumes ?? []) this.volumes.add(idOf(volume));
     }
 
@@ -138,6 +145,23 @@ export class RollbackWatch {
     return reports.requested.has(agentId) && nowMs < (agents.get(agentId)?.reregisteredMs ?? 0) + REPORT_TIMEOUT_MS;
   }
 
+  /**
+   * Whether the registry is new, and agents of a former cluster may be about to report. A new agent, or a first job,
+   * is the sign of a new cluster.
+   */
+  mayLackJobs(nowMs: number): boolean {
+    return this.isInGrace(nowMs) && this.master.counters.plain.slave_registrations + this.present.lastNumber() === 0;
+  }
+
+  /** Whether this agent is older than a new registry, so that further ones may be about to report. */
+  awaitsOtherAgents(agentId: AgentId, nowMs: number): boolean {
+    return this.isInGrace(nowMs) && (this.master.agents.get(agentId)?.reregisteredMs ?? null) !== null;
+  }
+
+  private isInGrace(nowMs: number): boolean {
+    return this.isNewRegistry && this.findings === null && nowMs < (this.master.electedMs ?? nowMs) + RESTORE_GRACE_MS;
+  }
+
   /** When it is first seen, an agent has nothing from this leader. A new agent may have the volumes of a gone one. */
   private examine(agent: Agent): void {
     this.examined.add(agent.id);
@@ -149,7 +173,9 @@ export class RollbackWatch {
     const tasks = [...agent.tasks].filter(
       ({ id, framework }) => framework.info.runsJobs === true && ownerIn(id) !== null,
     );
-    const newTasks = tasks.filter((task) => this.isUnexplained(task.id) && this.isNewer(task));
+    const isProof = (task: Task): boolean =>
+      this.isUnexplained(task.id) && (this.isUnknown(task) || this.isNewer(task));
+    const newTasks = tasks.filter(isProof);
 
     if (newVolumes.length === 0) for (const task of tasks) if (this.isOrphan(task)) this.orphans.push(task.id);
     this.prove([...newVolumes, ...newTasks.map(({ id }) => id)]);
@@ -158,6 +184,16 @@ export class RollbackWatch {
   /** Whether this is the id of a job's task or volume that no known restore accounts for. */
   private isUnexplained(id: string): boolean {
     return ownerIn(id) !== null && (this.findings === null || !predatesRestore(this.findings, id));
+  }
+
+  /** Whether the registry has never had the job of a task, although it may have given its number. */
+  private isUnknown({ id, framework, extras }: Task): boolean {
+    const { name } = ownerIn(id)!;
+    const owner = this.namesByNumber.get(stampIn(extras.labels)?.number ?? 0) ?? name;
+    if (owner !== name) return true;
+
+    const createdMs = this.present.find(name)?.stored.createdMs ?? Infinity;
+    return !this.frameworks.has(framework.id) && launchMsIn(id) < Math.floor(createdMs);
   }
 
   private isNewer(task: Task): boolean {
@@ -189,9 +225,10 @@ export class RollbackWatch {
   }
 
   /** A restore skips the numbers of lost jobs, so the number of an earlier task does not show that its job was known. */
-  private isOrphan({ id, extras }: Task): boolean {
+  private isOrphan(task: Task): boolean {
+    const { id, extras } = task;
     const number = stampIn(extras.labels)?.number ?? Infinity;
-    const wasKnown = number <= this.lastNumber && launchMsIn(id) > this.restoredMs;
+    const wasKnown = number <= this.lastNumber && launchMsIn(id) > this.restoredMs && !this.isUnknown(task);
     return wasKnown && this.present.find(ownerIn(id)!.name) === undefined;
   }
 

@@ -1,10 +1,11 @@
 /** What agents have under the name of a job from before a restore, although the job has not taken it. */
 import { isTerminal } from '../../../protocol/messages/task.js';
+import type { StoredVolume } from '../../../protocol/stored/jobs.js';
 import { isLost } from '../policies.js';
-import type { ControllerState, Job } from '../state.js';
+import { type ControllerState, hostOf, type Job, roleOf } from '../state.js';
 import { idOf } from '../volumes.js';
 import type { Attempt } from './evidence.js';
-import { type FoundTask, foundTasks, foundVolumes } from './findings.js';
+import { type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
 
 const NAMED_IDS = 3;
 
@@ -12,8 +13,23 @@ export function mayAdopt(state: ControllerState, { principal, role }: Pick<Attem
   return principal === state.principal || state.mayManage(role);
 }
 
-function listOf(ids: readonly string[]): string {
+export function listOf(ids: readonly string[]): string {
   return ids.slice(0, NAMED_IDS).join(', ') + (ids.length > NAMED_IDS ? ` and ${ids.length - NAMED_IDS} more` : '');
+}
+
+export function storedVolumeOf({ index, agent, resource, principal }: FoundVolume): StoredVolume {
+  const reservation = resource.reservations?.at(-1);
+  const reserved = reservation?.type === 'DYNAMIC' && (reservation.principal ?? null) === principal;
+  return { index, agentId: agent.id, resource, reserved, exists: true };
+}
+
+/** A lost job takes its volumes only when it is described again, but a user can delete them with it. */
+export function listedVolumes(state: ControllerState, job: Job): readonly StoredVolume[] {
+  const { spec, volumes = [] } = job.stored;
+  if (state.findings === null || !isLost(spec)) return volumes;
+
+  const found = foundVolumes(state.findings, spec.name);
+  return found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one)).map(storedVolumeOf);
 }
 
 /** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */
@@ -31,8 +47,14 @@ export function unadoptedText(state: ControllerState, job: Job): string {
 
   const parts: string[] = [];
   if (tasks.length > 0) parts.push(`the tasks ${listOf(tasks.map(({ task }) => task.id))} (see mete tasks)`);
-  if (volumes.length > 0) parts.push(`the volumes ${listOf(volumes.map(({ id }) => id))} (see mete volume show)`);
-  return parts.length === 0 ? '' : `from before the restore, it has not taken back ${parts.join(' and ')}`;
+  const left = volumes.map(({ id, agent }) => `${id} on ${agent.info.hostname}`);
+  if (volumes.length > 0) parts.push(`the volumes ${listOf(left)} (see mete volume show)`);
+  if (parts.length === 0) return '';
+
+  const rivals = own.filter(({ index }) => volumes.some((one) => one.index === index));
+  const used = rivals.map((one) => `${idOf(one)} on ${hostOf(state, one.agentId)}`);
+  const instead = used.length === 0 ? '' : `; it uses the volumes ${listOf(used)} instead`;
+  return `from before the restore, it has not taken back ${parts.join(' and ')}${instead}`;
 }
 
 export function outdatedText(name: string): string {

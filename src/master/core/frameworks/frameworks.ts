@@ -28,6 +28,7 @@ import type { Agent, Framework, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
+import { linkJobFrameworks } from './job-frameworks.js';
 import { keepRemoved } from './removed.js';
 import { noteFrameworkId } from '../id-numbers.js';
 import { openOffersOf } from '../offers/offer-table.js';
@@ -91,6 +92,8 @@ export function newFramework(
     link,
     active: link !== null,
     recovered: link === null,
+    successor: null,
+    predecessors: [],
     registeredMs: state.nowMs,
     reregisteredMs: state.nowMs,
     unregisteredMs: null,
@@ -129,6 +132,7 @@ export function addFramework(
     active: framework.active,
   });
   state.frameworks.set(framework.id, framework);
+  linkJobFrameworks(state, framework);
   const presumed = state.completedFrameworks.get(framework.id);
   state.completedFrameworks.delete(framework.id);
   for (const task of presumed?.completedTasks.toArray() ?? []) framework.completedTasks.add({ ...task, framework });
@@ -338,6 +342,7 @@ export function failoverTimedOut(state: MasterState, id: FrameworkId, effects: M
 
 /** Removes a framework permanently: shuts down its executors and terminates its tasks. Its id is never reused. */
 export function removeFramework(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
+  for (const predecessor of framework.predecessors) removeFramework(state, predecessor, effects);
   if (framework.active) deactivateFramework(state, framework, false, effects);
   const shutdown = { type: 'SHUTDOWN_FRAMEWORK', frameworkId: framework.id } as const;
   for (const agent of state.agents.values()) toAgent(agent, shutdown, effects);
@@ -356,6 +361,7 @@ export function removeFramework(state: MasterState, framework: Framework, effect
   framework.unregisteredMs = state.nowMs;
   frameworkRemoved(state, framework);
   state.frameworks.delete(framework.id);
+  linkJobFrameworks(state, framework);
   keepRemoved(state, framework);
   effects.push({ type: 'ClearTimer', timer: heartbeatTimer(framework) });
   effects.push({ type: 'ClearTimer', timer: failoverTimer(framework) });

@@ -30,6 +30,7 @@ import {
   updateFramework,
   withdrawOffers,
 } from './frameworks.js';
+import { linkJobFrameworks } from './job-frameworks.js';
 import { isRemovedFramework } from './removed.js';
 import { auditDenial, auditFrameworkDenial, info, toFramework, toLink } from '../send.js';
 import type { Framework, LinkRecord, MasterState } from '../state.js';
@@ -197,6 +198,7 @@ function resubscribe(
   if (known.recovered) known.registeredMs = state.nowMs;
   known.reregisteredMs = state.nowMs;
   known.recovered = false;
+  linkJobFrameworks(state, known);
   failOver(state, known, link, effects);
   if (mayMissStarts) repeatStarts(state, known.tasks.values(), effects);
   frameworkUpdated(state, known);

@@ -3,8 +3,9 @@
  * its first task launches, and released when the executor exits.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
+import type { ExecutorId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
+import { frameworkOfTask } from '../frameworks/job-frameworks.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { reoffer } from '../offers/reoffer.js';
 import { toAgent, toFramework, warn } from '../send.js';
@@ -88,7 +89,9 @@ export function messageToExecutor(
     return;
   }
   const { executorId, data } = call;
-  toAgent(agent, { type: 'FRAMEWORK_TO_EXECUTOR', frameworkId: framework.id, executorId, data }, effects);
+  // The executor of a command has the id of its task.
+  const { id: frameworkId } = frameworkOfTask(framework, executorId as string as TaskId);
+  toAgent(agent, { type: 'FRAMEWORK_TO_EXECUTOR', frameworkId, executorId, data }, effects);
   plain.valid_framework_to_executor_messages++;
 }
 

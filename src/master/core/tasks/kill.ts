@@ -5,6 +5,7 @@
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { KillPolicy } from '../../../protocol/messages/task.js';
 import type { MasterEffect } from '../events.js';
+import { frameworkOfTask } from '../frameworks/job-frameworks.js';
 import { reconcile } from './reconcile.js';
 import { toAgent, warn } from '../send.js';
 import type { Framework, MasterState, Task } from '../state.js';
@@ -12,7 +13,7 @@ import type { Framework, MasterState, Task } from '../state.js';
 export function kill(state: MasterState, framework: Framework, call: MessageOf<'KILL'>, effects: MasterEffect[]): void {
   state.counters.plain.messages_kill_task++;
   const { taskId, agentId, killPolicy } = call;
-  const task = framework.tasks.get(taskId);
+  const task = frameworkOfTask(framework, taskId).tasks.get(taskId);
   if (task === undefined) {
     // There is no such task to kill. Answer as for RECONCILE: tell the framework what is known about this task id.
     const wanted = agentId === undefined ? { taskId } : { taskId, agentId };

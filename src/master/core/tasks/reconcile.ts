@@ -12,6 +12,7 @@ import { isStart } from '../../../protocol/messages/unacknowledged-starts.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { isChanging } from '../agents/transitions.js';
 import type { MasterEffect } from '../events.js';
+import { frameworkOfTask } from '../frameworks/job-frameworks.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { lossState, masterStatus, forwardedState, repeatedStatus, type StatusDetail } from './master-statuses.js';
@@ -28,7 +29,9 @@ export function reconcile(
   const wanted = call.tasks ?? [];
   const statuses =
     wanted.length === 0
-      ? [...framework.tasks.values()].map((task) => latestOf(state, task))
+      ? [framework, ...framework.predecessors].flatMap(({ tasks }) =>
+          [...tasks.values()].map((task) => latestOf(state, task)),
+        )
       : wanted.map(({ taskId, agentId }) => statusOf(state, framework, taskId, agentId));
   for (const status of statuses) {
     if (status !== null) toFramework(framework, { type: 'UPDATE', status }, effects);
@@ -58,7 +61,7 @@ function statusOf(
   taskId: TaskId,
   agentId: AgentId | undefined,
 ): TaskStatus | null {
-  const task = framework.tasks.get(taskId);
+  const task = frameworkOfTask(framework, taskId).tasks.get(taskId);
   if (task !== undefined) return latestOf(state, task);
 
   const detail = detailOfUnknown(state, framework, taskId, agentId);

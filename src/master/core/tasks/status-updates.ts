@@ -18,6 +18,7 @@ import {
 import { isStart } from '../../../protocol/messages/unacknowledged-starts.js';
 import { taskUpdated } from '../changes.js';
 import type { MasterEffect } from '../events.js';
+import { frameworksOfAcknowledgement } from '../frameworks/job-frameworks.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
@@ -98,7 +99,7 @@ export function statusUpdate(
   if (task !== undefined && status.state === 'TASK_KILLED') status = drainedStatus(state, agent, task, status);
   const { preemption } = state;
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
-  const isForwarded = framework !== undefined && framework.link !== null;
+  const isForwarded = framework !== undefined && (framework.successor ?? framework).link !== null;
   if (task !== undefined && status.uuid !== undefined) {
     // Record the update even if the framework is disconnected, because reconciliation must answer with this update's
     // state. `task.state` could skip ahead: it may be TASK_FINISHED while TASK_RUNNING is still being delivered.
@@ -180,6 +181,19 @@ function updateRows(
 
 /** ACKNOWLEDGE: forwarded to the agent; removes the task if its terminal status is acknowledged. */
 export function acknowledge(
+  state: MasterState,
+  caller: Framework,
+  call: WithColumns<MessageOf<'ACKNOWLEDGE'>>,
+  effects: MasterEffect[],
+): void {
+  if (caller.predecessors.length === 0) return acknowledgeIn(state, caller, call, effects);
+
+  for (const row of intoRows([call])) {
+    for (const host of frameworksOfAcknowledgement(caller, row.taskId)) acknowledgeIn(state, host, row, effects);
+  }
+}
+
+function acknowledgeIn(
   state: MasterState,
   framework: Framework,
   call: WithColumns<MessageOf<'ACKNOWLEDGE'>>,

@@ -1,0 +1,72 @@
+/** A master whose registry is new keeps the services of its agents. One without a work directory starts clean. */
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import type { JobView, ListedService } from '../../src/protocol/job-responses.js';
+import { PORTABLE, startCluster } from './cluster.js';
+import { openGround, waitFor } from './ground.js';
+
+async function startShop(t: TestContext, hasWorkDir: boolean) {
+  const ground = await openGround();
+  t.after(() => ground.close());
+
+  const workDir = join(ground.directory, 'master');
+  const masterFlags = hasWorkDir ? ['--work-dir', workDir] : [];
+  const resources = 'cpus:2;mem:1024;disk:100;ports:[31000-31009]';
+  const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources, masterFlags });
+  const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
+
+  const volume = ['--volume-path', 'data', '--volume-size', '10MB'];
+  const flags = ['--name', 'shop', '--restart', 'always', '--port', 'http', '--role', 'db', ...volume];
+  await mete('run', ...flags, '--', 'sh', '-c', 'echo open; exec sleep 987');
+  const listed = async () => (await cluster.ask<ListedService>('/services/shop')).instances;
+  await waitFor('a healthy instance', async () => (await listed()).length === 1);
+
+  return {
+    cluster,
+    mete,
+    listed,
+    runs: (): boolean => ground.processes().some(({ command }) => command.includes('sleep 987')),
+    loseRegistry: () => cluster.restartMaster(undefined, () => rm(workDir, { recursive: true, force: true })),
+  };
+}
+
+test('a new registry never lists a service without its instance, and one command deletes all', async (t) => {
+  const { mete, listed, runs, loseRegistry } = await startShop(t, true);
+  const before = await listed();
+
+  await loseRegistry();
+  assert.deepEqual(await listed(), before);
+
+  const rows = (await mete('jobs')).trim().split('\n').slice(1);
+  const names = rows.map((row) => row.split('\t')[0]!);
+  assert.match(await mete('delete', '--volumes', ...names), /deleted the volume of shop.0\ndeleted job shop/);
+  assert.equal(runs(), false);
+});
+
+test('the service of an agent that reports after a first job has its output, and can be stopped', async (t) => {
+  const { cluster, mete, listed, runs, loseRegistry } = await startShop(t, true);
+  const before = await listed();
+  const { child } = cluster.agents[0]!.running;
+
+  child.kill('SIGSTOP');
+  await loseRegistry();
+  await mete('run', '-d', '--name', 'first', '--', 'true');
+  await waitFor('its framework', async () => (await cluster.state()).frameworks.length === 1);
+  child.kill('SIGCONT');
+
+  await waitFor('the service', async () => (await listed().catch(() => [])).length === 1);
+  assert.deepEqual([await listed(), await mete('logs', 'shop')], [before, 'open\n']);
+
+  await mete('stop', 'shop');
+  assert.deepEqual([(await cluster.ask<JobView>('/jobs/shop')).state, runs()], ['STOPPED', false]);
+});
+
+test('the jobs of a master without a work directory end with it', async (t) => {
+  const { cluster, runs, loseRegistry } = await startShop(t, false);
+
+  await loseRegistry();
+  await waitFor('the end of the instance', () => !runs());
+  assert.deepEqual((await cluster.ask<{ jobs: unknown[] }>('/jobs')).jobs, []);
+});
