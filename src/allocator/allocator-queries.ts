@@ -1,4 +1,5 @@
 /** The methods of HierarchicalAllocator that only read its state: views, explanations, metrics and snapshots. */
+import { MeteError } from '../base/errors.js';
 import { validateRole } from '../resources/role-name.js';
 import { agentOf, frameworkOf } from './checks/checks.js';
 import type { EngineCounters } from './engine/engine.js';
@@ -24,7 +25,13 @@ import { viewWaitingClient, type WaitingClientView } from './explain/waiting-cli
 import { sampleWaiting, type WaitingClient, type WaitSample } from './explain/waiting-sample.js';
 import { explainWaiting, type WaitVerdict } from './explain/why.js';
 
+export function closed(): never {
+  const detail = { field: 'allocator', value: 'closed', reason: 'close() was called', hint: 'create a new allocator' };
+  throw new MeteError('UNAVAILABLE', detail);
+}
+
 export abstract class AllocatorQueries {
+  protected isClosed = false;
   protected readonly returns: Returns;
 
   protected constructor(state: AllocatorState) {
@@ -166,6 +173,7 @@ export abstract class AllocatorQueries {
 
   /** Ids of all agents, frameworks, and names of all roles that something refers to. */
   list(): { agents: string[]; frameworks: string[]; roles: string[] } {
+    if (this.isClosed) closed();
     const roles = [...this.state.roleTree.roles()].map((role) => role.name);
     return { agents: [...this.state.agents.keys()], frameworks: [...this.state.frameworks.keys()], roles };
   }

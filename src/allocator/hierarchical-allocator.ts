@@ -7,7 +7,7 @@
  * callbacks and no clock: `run` and `allocate` return the offers, and time is an argument. Invalid arguments throw a
  * MeteError and leave the state unchanged.
  */
-import { invalid, MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
 import {
@@ -21,7 +21,7 @@ import {
 import * as agents from './agents/agents.js';
 import { addAgent, addAgents } from './agents/new-agents.js';
 import * as operations from './offers/allocated-resources.js';
-import { AllocatorQueries } from './allocator-queries.js';
+import { AllocatorQueries, closed } from './allocator-queries.js';
 import { CallChecks } from './checks/call-checks.js';
 import { checkId, checkResources, checkTime } from './checks/checks.js';
 import { checkEndedTasks, checkLaunchedTasks, isListLike } from './checks/task-columns.js';
@@ -85,11 +85,6 @@ import { setUsage } from './roles/usage.js';
 import type { RoleUsage } from './roles/usage-table.js';
 import type { AwaitedFrameworks } from './filters/windows.js';
 
-function closed(): never {
-  const detail = { field: 'allocator', value: 'closed', reason: 'close() was called', hint: 'create a new allocator' };
-  throw new MeteError('UNAVAILABLE', detail);
-}
-
 function checkRows(offers: OfferRows, rows: ArrayLike<number> | null): asserts offers is OfferColumns {
   if (!(offers instanceof OfferColumns)) {
     throw invalid('offers', offers, 'it is not a table of offers', 'give the result of runRows or allocateRows');
@@ -100,7 +95,6 @@ function checkRows(offers: OfferRows, rows: ArrayLike<number> | null): asserts o
 }
 
 export class HierarchicalAllocator extends AllocatorQueries {
-  private isClosed = false;
   /** Checks the arguments of calls without changes, for callers that store them first. */
   readonly checks: CallChecks;
   /** For the master's preemption; not part of the library's interface. */
@@ -122,25 +116,30 @@ export class HierarchicalAllocator extends AllocatorQueries {
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */
   run(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited)).toAllocation();
+    return this.opened(runs.runRows(this.state, atMs, awaited)).toAllocation();
   }
 
   /** Works like `run`, but returns the offers as rows. */
   runRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return this.returns.openRows.replace(runs.runRows(this.state, atMs, awaited));
+    return this.opened(runs.runRows(this.state, atMs, awaited));
   }
 
   /** Runs a batch over all agents at `atMs`, regardless of the timer; the next batch is one interval later. */
   allocate(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited)).toAllocation();
+    return this.opened(runs.allocateRows(this.state, atMs, awaited)).toAllocation();
   }
 
   /** Works like `allocate`, but returns the offers as rows. */
   allocateRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return this.returns.openRows.replace(runs.allocateRows(this.state, atMs, awaited));
+    return this.opened(runs.allocateRows(this.state, atMs, awaited));
+  }
+
+  private opened(offers: OfferColumns): OfferColumns {
+    this.returns.returnedRows.adopt(offers);
+    return this.returns.openRows.replace(offers);
   }
 
   /**
@@ -300,7 +299,10 @@ export class HierarchicalAllocator extends AllocatorQueries {
     recoverOffers(this.returns, offers, filters);
   }
 
-  /** As `recoverOffers` for rows of `runRows` or `allocateRows`; null: all rows. Throws NOT_HELD. */
+  /**
+   * As `recoverOffers` for rows of `runRows` or `allocateRows`; null: all rows. Throws NOT_HELD, which
+   * names the row, also if it was answered or recovered before.
+   */
   recoverRows(offers: OfferRows, rows: ArrayLike<number> | null = null, filters: Filters | null = null): void {
     checkRows(offers, rows);
     checkFilters(filters);
@@ -422,14 +424,25 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /** Restores a snapshot. `options` must be as before, except engine and stopwatch. Throws INVALID_SNAPSHOT. */
   static restore(snapshot: AllocatorSnapshot, options: AllocatorOptions): HierarchicalAllocator {
-    const allocator = new HierarchicalAllocator(optionsFor(snapshot, options));
-    restoreInto(allocator.state, snapshot);
-    return allocator;
+    return new HierarchicalAllocator(optionsFor(snapshot, options)).load(snapshot);
+  }
+
+  /** REQUIRES: this allocator is new, and has the options that `optionsFor` returns. */
+  protected load(snapshot: AllocatorSnapshot): this {
+    restoreInto(this.state, snapshot);
+    return this;
+  }
+
+  /** Calls the `restore` of the class that forks belong to. */
+  protected restored(snapshot: AllocatorSnapshot, options: AllocatorOptions): HierarchicalAllocator {
+    return HierarchicalAllocator.restore(snapshot, options);
   }
 
   /** An independent copy, for what-if analysis. */
   fork(): HierarchicalAllocator {
-    return HierarchicalAllocator.restore(this.snapshot(), this.state.settings);
+    const fork = this.restored(this.snapshot(), this.state.settings);
+    fork.returns.returnedRows.inherit(this.returns.returnedRows);
+    return fork;
   }
 
   /** Frees the engine; the allocator must not be used afterwards. */

@@ -83,7 +83,7 @@ export interface FrameworkUpdate {
    * What the framework waits for, by role. In roles that are absent it states nothing, and is offered everything. An
    * update can leave it unchanged.
    */
-  readonly demand?: Readonly<Record<string, readonly DemandRequest[]>> | 'unchanged';
+  readonly demand?: Readonly<Record<string, readonly (DemandRequest | PlainDemandRequest)[]>> | 'unchanged';
 }
 
 export interface FrameworkOptions extends FrameworkUpdate {

@@ -15,6 +15,7 @@ import type {
   RoleClients as OwnRoleClients,
 } from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
+import { optionsFor } from '../allocator/snapshot/snapshot.js';
 import {
   DRFSorter as DRFCore,
   HDRFSorter as HDRFCore,
@@ -99,8 +100,21 @@ export class HierarchicalAllocator extends Core {
   }
 
   /** As in the allocator's own class, with the engine chosen as in the constructor. */
-  static override restore(snapshot: AllocatorSnapshot, options: HierarchicalAllocatorOptions = {}): Core {
-    return Core.restore(snapshot, { ...options, engine: factoryOf(options.engine) });
+  static override restore(
+    snapshot: AllocatorSnapshot,
+    options: HierarchicalAllocatorOptions = {},
+  ): HierarchicalAllocator {
+    const chosen = { ...options, engine: factoryOf(options.engine) };
+    return new HierarchicalAllocator(optionsFor(snapshot, chosen)).load(snapshot);
+  }
+
+  protected override restored(snapshot: AllocatorSnapshot, options: AllocatorOptions): HierarchicalAllocator {
+    return HierarchicalAllocator.restore(snapshot, options);
+  }
+
+  /** An independent copy, for what-if analysis. */
+  override fork(): HierarchicalAllocator {
+    return super.fork() as HierarchicalAllocator;
   }
 }
 

@@ -170,7 +170,7 @@ scenario('a batch with one bad item changes nothing', (make) => {
     [() => allocator.recoverRows(offers, [0, 0.5]), 'INVALID_ARGUMENT', 'rows'],
     [() => allocator.recoverRows(offers, { refuseSeconds: 5 } as never), 'INVALID_ARGUMENT', 'rows'],
     [() => allocator.recoverRows([] as never), 'INVALID_ARGUMENT', 'offers'],
-    [() => allocator.recoverRows(offers, [1, 0, 1], {}), 'NOT_HELD', 'resources'],
+    [() => allocator.recoverRows(offers, [1, 0, 1], {}), 'NOT_HELD', 'row 1'],
     [() => offers.agentId(2), 'INVALID_ARGUMENT', 'row'],
   ];
   for (const [call, code, field] of cases) {

@@ -37,9 +37,13 @@ test('oracle filters: a filter set before the batch timer ends before that batch
 
 test('oracle filters: a late run runs the due batch first, then expires younger filters', () => {
   const oracle = declined(0.5, 1000);
-  assert.deepEqual(lines(oracle.run(60_000)), []);
+  assert.deepEqual(lines(oracle.run(1999)), []);
   assert.equal(active(oracle), 0);
-  assert.equal(oracle.nextDeadlineMs(), 61_000);
+  assert.equal(oracle.nextDeadlineMs(), 2999);
+});
+
+test('oracle filters: a run first expires the filters that ended an interval or more ago', () => {
+  for (const atMs of [2000, 60_000]) assert.deepEqual(lines(declined(0.5, 1000).run(atMs)), EVERYTHING);
 });
 
 test('oracle filters: zero seconds and an absent filter have no effect', () => {

@@ -4,9 +4,8 @@ import type { Resources } from '../../resources/resources.js';
 import { taskAt } from '../checks/task-columns.js';
 import { addLaunch, countAnswer, type Launch } from '../demand/answered-offers.js';
 import type { Filters, LaunchedTasks } from '../model.js';
-import { notHeld } from './holdings.js';
 import { checkRow, isRow, type OfferColumns, type Rows } from './offer-rows.js';
-import { addRow, isUsual, runBatch } from './returned-offers.js';
+import { addRow, checkObsolete, isUsual, rowNotHeld, runBatch } from './returned-offers.js';
 import type { Rejection, Returns } from './returns.js';
 
 export function answerRows(
@@ -23,6 +22,7 @@ export function answerRows(
     () => answers.addAll(),
     (rejection) => answers.errorOf(rejection),
   );
+  returns.returnedRows.add(offers, rows);
   answers.countLaunches();
 }
 
@@ -37,6 +37,8 @@ class Answers {
   private readonly positions = new Map<number, number>();
   /** The tasks and the resources that they leave unused, for each row that fails `isUsual`. */
   private readonly uses = new Map<number, { readonly launches: Launch[]; rest: Resources }>();
+  /** The rows of removed agents and frameworks that have come back before. */
+  private readonly skipped = new Set<number>();
   /** For each use that was staged in the engine, the index of its task. Errors need it to name the task. */
   private readonly stagedTasks: number[] = [];
 
@@ -55,7 +57,7 @@ class Answers {
 
     for (const [row, { rest }] of this.uses) {
       const offer = this.offers.offer(row);
-      if (!this.returns.add(row, offer, false, offer.resources.minus(rest))) throw this.notHeld(row);
+      if (!this.returns.add(row, offer, false, offer.resources.minus(rest))) throw rowNotHeld(this.offers, row);
     }
   }
 
@@ -72,16 +74,20 @@ class Answers {
   }
 
   errorOf({ failed, position }: Rejection): MeteError {
-    return failed === 'held' ? this.notHeld(position) : this.misfit(this.stagedTasks[position]!);
+    return failed === 'held' ? rowNotHeld(this.offers, position) : this.misfit(this.stagedTasks[position]!);
   }
 
   private addRowAt(position: number): void {
     const { offers, returns, rows } = this;
     const row = rows === null ? position : this.listedRow(rows, position);
+    if (returns.returnedRows.has(offers, row)) {
+      checkObsolete(returns, offers, row);
+      return void this.skipped.add(row);
+    }
     if (!isUsual(returns, offers, row)) return void this.uses.set(row, { launches: [], rest: offers.resources(row) });
 
     this.returnNumbers[position] = returns.count;
-    if (!addRow(returns, offers, row)) throw this.notHeld(row);
+    if (!addRow(returns, offers, row)) throw rowNotHeld(offers, row);
   }
 
   private listedRow(rows: ArrayLike<number>, position: number): number {
@@ -101,6 +107,8 @@ class Answers {
       throw invalid(`tasks.rows[${task}]`, row, 'this call does not answer such a row', 'give an answered row');
     }
 
+    if (this.skipped.size > 0 && this.skipped.has(row)) return;
+
     const resources = taskAt(tasks, task);
     const use = uses.size === 0 ? undefined : uses.get(row);
     if (use !== undefined) {
@@ -113,10 +121,6 @@ class Answers {
     if (value < 0) throw this.misfit(task);
     returns.addUse(this.returnNumbers[position]!, value);
     this.stagedTasks.push(task);
-  }
-
-  private notHeld(row: number): MeteError {
-    return notHeld(this.offers.offer(row), `row ${row}`);
   }
 
   private misfit(task: number): MeteError {

@@ -6,6 +6,7 @@ import { checkResources } from '../checks/basic-checks.js';
 import { checkPort, withPort } from '../checks/task-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 import { OfferedValue } from './offered-values.js';
+import type { RowMarks } from './row-marks.js';
 
 /** Row numbers; null: all rows of a table. */
 export type Rows = ArrayLike<number> | null;
@@ -32,6 +33,8 @@ export class OfferColumns implements OfferRows {
   clientNumbers = new Array<number>(0);
   agentIds = new Array<string>(0);
   values = new Array<OfferedValue>(0);
+  /** The rows that the allocator which made this table has taken back. */
+  marks: RowMarks | null = null;
   /** The offers that have fields for which there is no column, by row. */
   private detailed: Map<number, AllocatorOffer> | undefined;
   /** The value of `source.removals` when this table was created. */

@@ -7,6 +7,7 @@ import { taskAt } from '../checks/task-columns.js';
 import type { EndedTasks, Filters, ReturnedOffer } from '../model.js';
 import { notHeld } from './holdings.js';
 import { checkRow, type OfferColumns, type Rows } from './offer-rows.js';
+import { returnedTwice } from './returned-rows.js';
 import type { Rejection, Returns } from './returns.js';
 
 /**
@@ -44,15 +45,39 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
 /** Works like `recoverOffers`, for rows of a run. */
 export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
-  if (returns.openRows.hasAll(offers, rows)) return returns.releaseOpen(rows, filters);
+  if (returns.openRows.hasAll(offers, rows)) returns.releaseOpen(rows, filters);
+  else recoverEachRow(returns, offers, rows, filters);
+  returns.returnedRows.add(offers, rows);
+}
 
+function recoverEachRow(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
+  const listed = rows === null || isAscending(rows) ? null : new Set<number>();
   const addAll = (): void => {
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
       const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
-      if (!addRow(returns, offers, row)) throw notHeld(offers.offer(row));
+      const isRepeated = returns.returnedRows.has(offers, row) || listed?.has(row) === true;
+      listed?.add(row);
+
+      if (isRepeated) checkObsolete(returns, offers, row);
+      else if (!addRow(returns, offers, row)) throw rowNotHeld(offers, row);
     }
   };
-  runBatch(returns, filters, addAll, ({ position }) => notHeld(offers.offer(position)));
+  runBatch(returns, filters, addAll, ({ position }) => rowNotHeld(offers, position));
+}
+
+function isAscending(rows: ArrayLike<number>): boolean {
+  for (let at = 1; at < rows.length; at++) if (!(rows[at]! > rows[at - 1]!)) return false;
+  return true;
+}
+
+/** For a row that comes back a second time: throws, unless it is skipped because its agent or framework is gone. */
+export function checkObsolete({ state }: Returns, offers: OfferColumns, row: number): void {
+  const isLive = state.agents.has(offers.agentId(row)) && state.frameworks.has(offers.frameworkId(row));
+  if (isLive) throw returnedTwice(offers, row);
+}
+
+export function rowNotHeld(offers: OfferColumns, row: number): MeteError {
+  return notHeld(offers.offer(row), `row ${row}`);
 }
 
 /** Recovers the resources of tasks that have ended. */

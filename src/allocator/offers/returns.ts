@@ -17,6 +17,7 @@ import { filterDeadlineMs } from './allocated-resources.js';
 import type { Rows } from './offer-rows.js';
 import { OpenRows } from './open-rows.js';
 import type { OfferedValue } from './offered-values.js';
+import { ReturnedRows } from './returned-rows.js';
 
 /** Why a batch was refused. */
 export interface Rejection {
@@ -43,6 +44,7 @@ const PART_SIZE = 64;
 
 export class Returns {
   readonly openRows: OpenRows;
+  readonly returnedRows = new ReturnedRows();
   /** The number of staged returns. */
   count = 0;
   /** The serial number of the current batch. */

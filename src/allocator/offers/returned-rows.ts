@@ -1,0 +1,59 @@
+/**
+ * The rows that an allocator has taken back. A second return of a row would free what its framework holds on that agent
+ * by then, such as a running task.
+ */
+import { MeteError } from '../../base/errors.js';
+import type { OfferColumns, Rows } from './offer-rows.js';
+import { RowMarks } from './row-marks.js';
+
+export class ReturnedRows {
+  private forks = 0;
+  /** The allocator of which this one is a fork, and how many forks it had made before. */
+  private origin: { readonly rows: ReturnedRows; readonly forks: number } | null = null;
+  /** The marks on tables of other allocators. Those on its own are in the table, which is cheaper. */
+  private readonly foreign = new WeakMap<OfferColumns, RowMarks>();
+
+  /** Makes this the record of a fork. It includes what `rows` has taken back so far, but nothing later. */
+  inherit(rows: ReturnedRows): void {
+    this.origin = { rows, forks: rows.forks++ };
+  }
+
+  /** Call it for the table of each run. */
+  adopt(offers: OfferColumns): void {
+    if (offers.count > 0) offers.marks = new RowMarks(this);
+  }
+
+  has(offers: OfferColumns, row: number): boolean {
+    if (offers.marks?.owner === this) return offers.marks.forksBefore(row) !== Infinity;
+    if ((this.foreign.get(offers)?.forksBefore(row) ?? Infinity) !== Infinity) return true;
+
+    for (let { origin } = this; origin !== null; origin = origin.rows.origin) {
+      if ((origin.rows.marksOn(offers)?.forksBefore(row) ?? Infinity) <= origin.forks) return true;
+      if (offers.marks?.owner === origin.rows) break;
+    }
+    return false;
+  }
+
+  /** REQUIRES: the call that returns these rows has succeeded. */
+  add(offers: OfferColumns, rows: Rows): void {
+    let marks = this.marksOn(offers);
+    if (marks === undefined) this.foreign.set(offers, (marks = new RowMarks(this)));
+    if (rows === null) return void (marks.all = Math.min(marks.all, this.forks));
+
+    const single = (marks.single ??= new Array<number | undefined>(offers.count));
+    for (let at = 0; at < rows.length; at++) single[rows[at]!] ??= Math.min(marks.all, this.forks);
+  }
+
+  private marksOn(offers: OfferColumns): RowMarks | undefined {
+    return offers.marks?.owner === this ? offers.marks : this.foreign.get(offers);
+  }
+}
+
+export function returnedTwice(offers: OfferColumns, row: number): MeteError {
+  return new MeteError('NOT_HELD', {
+    field: `row ${row}`,
+    value: offers.resources(row).toString(),
+    reason: 'this row was answered or recovered before',
+    hint: 'list only the rows that are still open, each once',
+  });
+}
