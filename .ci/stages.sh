@@ -253,7 +253,7 @@ stage_fuzz() {
   done
 }
 
-# The allocator returns the same offers, views and errors as that of 0.5.0.
+# The allocator returns the same offers, views and errors as that of the commit in test/compat/differential/run.ts.
 stage_differential() {
   npm run --silent test:differential -- 1-300
 }

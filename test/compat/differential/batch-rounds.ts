@@ -24,7 +24,7 @@ export const batchRound: Move = function* (scene, decide) {
 
   const own = new Own(`t${table}`, (side) => side.tables[table]);
   const probe = inColumns(decide, anyTask(decide, decide.pick(offers).resources));
-  yield call('batch.contains', own, decide.below(offers.length), probe.size, probe.port);
+  yield call('side.contains', own, decide.below(offers.length), probe.size, probe.port);
 
   const all = offers.map((_, row) => row);
   const rows = decide.chance(0.6) ? null : decide.shuffled(decide.some(all, 0.8));
@@ -44,7 +44,7 @@ export const batchRound: Move = function* (scene, decide) {
       resources: list.map(({ size }) => size),
       ports: list.map(({ port }) => port),
     };
-    return call('batch.answerRows', own, answered, columns, decide.pick(FILTERS));
+    return call('answerRows', own, answered, columns, decide.pick(FILTERS));
   };
 
   // Each of these must be rejected, and leave the offers open for the right answer.
@@ -74,7 +74,7 @@ export const releaseTasks: Move = function* (scene, decide) {
   if (count > 0 && decide.chance(0.1)) ended.push(decide.pick(ended));
 
   const parts = ended.map(({ resources }) => inColumns(decide, resources));
-  yield call('batch.releaseTasks', {
+  yield call('releaseTasks', {
     frameworkIds: ended.map(({ frameworkId }) => frameworkId),
     agentIds: ended.map(({ agentId }) => agentId),
     roles: ended.map(({ role }) => role),

@@ -1,7 +1,6 @@
 /** The builds that are compared: what `mete/allocator` exports in each, and the conversion of values between them. */
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Families } from '../../../src/allocator/agents/families.js';
 import * as current from '../../../src/library/allocator.js';
 import { isResources } from './text.js';
 
@@ -37,9 +36,6 @@ export class Build {
     return own;
   }
 }
-
-// The release knows no families. With all agents in one, every other rule can still be compared on unlike agents.
-Families.prototype['lastOfFamily'] = (ratios) => ratios.length - 1;
 
 export const CURRENT = new Build(current);
 

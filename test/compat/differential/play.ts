@@ -50,7 +50,7 @@ export function play(build: Build, seed: number, moves: number, counts: Counts):
       const expected = release.play(next);
 
       const count = counts.get(next.method) ?? { returned: 0, threw: 0 };
-      count[release.stack === '' && expected[0]?.includes('is rejected') !== true ? 'returned' : 'threw']++;
+      count[release.stack === '' ? 'returned' : 'threw']++;
       counts.set(next.method, count);
 
       for (const side of sides) {

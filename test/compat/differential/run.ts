@@ -1,6 +1,6 @@
 /**
  * The program of `npm run test:differential [-- FIRST-LAST | SEED] [--release DIR] [--moves N] [--counts]`. The
- * allocator must return the same offers, views and errors as that of 0.5.0, in random plays.
+ * allocator must return the same offers, views and errors as that of a reference commit, in random plays.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,8 +9,8 @@ import { releasedProgram } from '../released-program.js';
 import { loadBuild } from './builds.js';
 import { type Counts, play } from './play.js';
 
-/** The commit of 0.5.0. */
-const RELEASE = '400325b5';
+/** The last commit that has changed the allocator's results on purpose. */
+const RELEASE = 'eb598de4';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -37,7 +37,7 @@ if (report === null) {
 
   const calls = [...counts.values()].reduce((sum, { returned, threw }) => sum + returned + threw, 0);
   const engines = ENGINES.map(({ name }) => name).join(', ');
-  console.log(`seeds ${first}-${last}: ${calls} calls, no difference from the release (engines: ${engines})`);
+  console.log(`seeds ${first}-${last}: ${calls} calls, no difference from the reference (engines: ${engines})`);
 } else {
   console.log(report.join('\n'));
   process.exitCode = 1;

@@ -1,17 +1,16 @@
 /** One allocator of a comparison. It makes calls, and reports what each returned or threw as lines of text. */
 import type { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
-import type { Allocation, AllocatorOffer, Client, OfferRows } from '../../../src/allocator/model.js';
+import type { Allocation, AllocatorOffer, OfferRows } from '../../../src/allocator/model.js';
 import type { Steer } from '../../../src/allocator/offers/steered-cycle.js';
 import type { AgentSet } from '../../../src/allocator/engine/agent-set.js';
 import type { OpenOffers } from '../../../src/allocator/scheduler/pass/open-offers.js';
 import type { AllocatorSnapshot } from '../../../src/allocator/snapshot/snapshot-format.js';
 import { MeteError } from '../../../src/base/errors.js';
 import type { PlainOptions } from '../../allocator/model/options.js';
-import { BatchCalls } from './batch-calls.js';
-import { type Build, CURRENT } from './builds.js';
+import type { Build } from './builds.js';
 import { linesOf, textOf } from './text.js';
 
-/** `method` is a path in the allocator, as `steering.skip`, or a method of `Side` or `BatchCalls`, as `side.fork`. */
+/** `method` is a path in the allocator, as `steering.skip`, or a method of `Side`, as `side.fork`. */
 export interface Call {
   readonly method: string;
   readonly args: readonly unknown[];
@@ -46,7 +45,7 @@ export const RUNS = ['run', 'allocate', 'runRows', 'allocateRows', 'side.steered
 /** The beginning of the line for an exception other than a MeteError. */
 export const CRASH = 'crashes with ';
 
-type Part = 'side' | 'batch' | 'steering' | 'optimistic' | 'queue' | 'preemption';
+type Part = 'side' | 'steering' | 'optimistic' | 'queue' | 'preemption';
 
 type Methods = Record<string, (...args: readonly unknown[]) => unknown>;
 
@@ -56,8 +55,6 @@ export class Side {
   readonly tables: (Allocation | OfferRows)[] = [];
   /** The stack of the last exception. */
   stack = '';
-  /** The clients that `steering.setLimits` has named since the last plain run. */
-  private readonly limited = new Set<Client>();
 
   constructor(
     readonly name: string,
@@ -71,9 +68,6 @@ export class Side {
     this.stack = '';
     try {
       const ownArgs = this.build.adopt(args, (instance) => (instance instanceof Own ? instance.of(this) : instance));
-      if (method === 'steering.setLimits') this.limited.add(ownArgs[0] as Client);
-      if (RUNS.includes(method) && method !== 'side.steeredRun') this.liftLimits();
-
       const result = this.invoke({ method, args: ownArgs });
       if (RUNS.includes(method)) return this.keep(result as Allocation | OfferRows);
 
@@ -108,6 +102,10 @@ export class Side {
 
   readRow(table: number, field: 'resources' | 'offer' | 'agentId', row: number): string[] {
     return [textOf((this.tables[table] as OfferRows)[field](row))];
+  }
+
+  contains(offers: OfferRows, ...args: Parameters<OfferRows['contains']>): string[] {
+    return [textOf(offers.contains(...args))];
   }
 
   /** All views, the metrics and the snapshot. */
@@ -164,12 +162,6 @@ export class Side {
     return steering.steer(open, steer, () => this.allocator.runRows(atMs));
   }
 
-  /** In a plain run, 0.5.0 forgot the grants that count against a limit. ledger/grant-limits tests the right result. */
-  private liftLimits(): void {
-    for (const client of this.limited) this.allocator.steering.setLimits(client, Infinity, 0);
-    this.limited.clear();
-  }
-
   private invoke({ method, args }: Call): unknown {
     const [name, part] = method.split('.').reverse() as [string, Part?];
     return (this.targetOf(part) as Methods)[name]!(...args);
@@ -177,7 +169,6 @@ export class Side {
 
   private targetOf(part: Part | undefined): object {
     if (part === 'side') return this;
-    if (part === 'batch') return new BatchCalls(this.build, this.allocator, this.build !== CURRENT);
     return part === undefined ? this.allocator : this.allocator[part];
   }
 

@@ -6,16 +6,6 @@ import { exact } from '../../allocator/model/state-text.js';
 /** Lists whose order the allocator does not define. */
 const UNORDERED = new Set(['held', 'filters', 'frameworks', 'pendingAgents']);
 
-/** Lists that 0.5.0 does not have. The plays make no agent silent, so they must be empty. */
-const NEW_LISTS = new Set(['silent']);
-
-/** Fields of a snapshot and of a fair share that 0.5.0 does not have. */
-const NEW_FIELDS = new Set(['declined', 'isTakenByTasks']);
-
-function isIgnored(key: string, field: unknown): boolean {
-  return NEW_FIELDS.has(key) || (NEW_LISTS.has(key) && Array.isArray(field) && field.length === 0);
-}
-
 export function isResources(value: unknown): value is Resources {
   return typeof value === 'object' && value !== null && 'lots' in value && 'minus' in value;
 }
@@ -50,7 +40,7 @@ export function textOf(value: unknown): string {
   if ('toText' in value) return (value as { toText(): string }).toText();
 
   const fields = Object.entries(value).filter(([, field]) => field !== undefined && typeof field !== 'function');
-  return entriesText(fields.filter(([key, field]) => !isIgnored(key, field)));
+  return entriesText(fields);
 }
 
 /** A line for each field of an object and each item of its lists, so that a difference is short. */
