@@ -63,6 +63,7 @@ void AgentTable::removeAgent(int agent) {
   heldInStage1.remove(agent);
 }
 
+/** Takes over the caller's reference to the value. */
 void AgentTable::replace(int agent, Value value) {
   Agent& a = agents[agent];
   const Value before = a.value;

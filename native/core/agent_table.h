@@ -180,11 +180,9 @@ class AgentTable {
   /** REQUIRES: the agent offers no resources. */
   void removeAgent(int agent);
 
-  /**
-   * Replaces the resources that the agent offers, and opens the agent. Takes over the caller's reference to the value.
-   */
-  void setAvailable(int agent, Value value) {
-    replace(agent, value);
+  /** Replaces the resources that the agent offers, and opens the agent. */
+  void setAvailable(int agent, ValueRef value) {
+    replace(agent, value.detach());
     restock(agent);
   }
 
@@ -192,9 +190,9 @@ class AgentTable {
    * Replaces the agent's resources by the rest that a grant has left. Unlike `setAvailable`, it does not open the
    * agent.
    */
-  void shrink(int agent, Value rest) {
-    replace(agent, rest);
-    if (rest == EMPTY) unstock(agent);
+  void shrink(int agent, ValueRef rest) {
+    replace(agent, rest.detach());
+    if (!hasAnything(agent)) unstock(agent);
   }
 
   /** Records that a grant took all resources of the agent. The effect is that of `shrink` with an empty rest. */

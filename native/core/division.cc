@@ -21,7 +21,8 @@ void Division::book(int agent, int client, Offering& offering, const std::vector
   Booking& booking = bookings_[client];
 
   offering.dropShared(agent);
-  offering.settle(agent, topRoleOf(client));
+  offering.settle(agent);
+  offering.countInDryRun(agent, topRoleOf(client));
   tables_.agents.takeInDryRun(agent, offering.plain, offering.lots);
   tables_.headroom.recount();
   addToSorters(client, offering.allocated, 1);

@@ -68,7 +68,7 @@ class GrantList {
     if (tasks.empty()) values_.setMark(value, earlier_ + static_cast<double>(count()));
     records.push_back(
         {client, agent, static_cast<int32_t>(granted.size()), static_cast<int32_t>(output_.numbers.size())});
-    granted.push_back(values_.keep(value));
+    granted.push_back(values_.keep(value).detach());
 
     output_.pushValue(value);
     output_.push(static_cast<double>(tasks.size()));

@@ -2,7 +2,7 @@
  * Holdings: for each agent, the clients that hold resources there, and the value that each one holds, oldest first.
  * Twin of src/allocator/engine/holdings.ts.
  *
- * The table does not count references to the values; its caller does.
+ * The table does not count references to the values. The ledger does, and nothing else changes the table.
  */
 #pragma once
 
@@ -35,7 +35,7 @@ class HoldingTable {
 
   int client(int agent, int place) const { return *lists_.entry(agent, place); }
   Value value(int agent, int place) const { return lists_.entry(agent, place)[VALUE]; }
-  void setValue(int agent, int place, Value value) { lists_.entry(agent, place)[VALUE] = value; }
+  Value& value(int agent, int place) { return lists_.entry(agent, place)[VALUE]; }
 
   /** Prefetching an agent's holdings takes two steps. `prefetchEntries` reads what `prefetchList` has loaded. */
   void prefetchList(int agent) const { lists_.prefetchList(agent); }

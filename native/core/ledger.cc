@@ -1,10 +1,20 @@
 /** Records the totals of agents, grants and releases in the ledger. */
 #include "core/ledger.h"
 
+#include <utility>
+
 #include "core/inlining.h"
 #include "core/opcodes.h"
+#include "core/prefetch.h"
 
 namespace mete {
+
+namespace {
+
+/** The data of up to this many returns stays in the cache, so the second pass of a release needs no prefetching. */
+constexpr size_t CACHED_RETURNS = 1024;
+
+}  // namespace
 
 Ledger::Ledger(ValueStore& values, AgentTable& agents, HoldingTable& holdings, RoleTable& roles, SorterForest& forest,
                SharedHolds& holds)
@@ -26,11 +36,8 @@ void Ledger::reserve() {
 void Ledger::removeAgent(int agent) {
   for (int place = holdings_.count(agent) - 1; place >= 0; place--) {
     const int client = holdings_.client(agent, place);
-    const Value held = holdings_.value(agent, place);
-    if (client != UNCLAIMED) count(client, agent, held, -1, 0);
-
-    values_.drop(held);
-    holdings_.remove(agent, place);
+    if (client != UNCLAIMED) count(client, agent, holdings_.value(agent, place), -1, 0);
+    removeHolding(agent, place);
   }
 
   withhold(agent, EMPTY);
@@ -38,61 +45,51 @@ void Ledger::removeAgent(int agent) {
 }
 
 void Ledger::setTotal(int agent, Value total) {
-  values_.keep(total);
-  values_.drop(totals_[agent]);
-  totals_[agent] = total;
+  values_.assign(totals_[agent], values_.keep(total));
+  recount(agent);
+}
+
+void Ledger::addUnclaimed(int agent, Value value) {
+  if (value != EMPTY) holdings_.append(agent, UNCLAIMED, values_.keep(value).detach());
   recount(agent);
 }
 
 void Ledger::dropUnclaimed(int agent) {
   for (int place = holdings_.find(agent, UNCLAIMED); place >= 0; place = holdings_.find(agent, UNCLAIMED)) {
-    values_.drop(holdings_.value(agent, place));
-    holdings_.remove(agent, place);
+    removeHolding(agent, place);
   }
   recount(agent);
 }
 
-METE_NOINLINE void Ledger::recount(int agent) {
-  Value rest = values_.keep(totals_[agent]);
-  overcommitted.remove(agent);
-
-  // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
-  for (int place = 0; place < holdings_.count(agent); place++)
-    rest = without(agent, rest, holdings_.value(agent, place));
-  setFree(agent, rest);
-}
-
 void Ledger::withhold(int agent, Value wanted) {
-  const Value all = free(agent);
-  if (const Withheld* before = withheldOn(agent); before != nullptr) {
-    values_.drop(before->wanted);
-    values_.drop(before->kept);
-  }
-
+  ValueRef all = free(agent);
   if (wanted == EMPTY) {
     withheld_.erase(agent);
   } else {
-    withheld_[agent] = {values_.keep(wanted), EMPTY};
+    withheld_[agent] = {values_.keep(wanted), {}};
   }
-  setFree(agent, all);
+  setFree(agent, std::move(all));
 }
 
-Value Ledger::free(int agent) {
+ValueRef Ledger::free(int agent) {
   const Withheld* withheld = withheldOn(agent);
-  return values_.plus(agents_.available(agent), withheld == nullptr ? EMPTY : withheld->kept);
+  return values_.plus(agents_.available(agent), withheld == nullptr ? EMPTY : withheld->kept.get());
 }
 
 void Ledger::grant(int client, int agent, Value granted) {
   addToHolding(client, agent, granted);
 
-  const Value taken = values_.nonShared(granted);
-  if (taken != granted) countShared(client, agent, granted, 1);
-  agents_.shrink(agent, values_.minus(agents_.available(agent), taken));
-  values_.drop(taken);
+  const int flags = count(client, agent, granted, 1, 1);
+  const ValueRef taken = (flags & LotFlag::SHARED) == 0 ? values_.keep(granted) : values_.nonShared(granted);
+  agents_.shrink(agent, values_.minus(agents_.available(agent), taken.get()));
 }
 
 void Ledger::grantAll(int client, int agent) {
   addToHolding(client, agent, agents_.available(agent));
+
+  // The agent table has the sums at hand, while reading the value would miss the cache.
+  agents_.sum(agent, amounts_, governed_);
+  countAmounts(client, 1);
   agents_.takeAll(agent);
 }
 
@@ -101,37 +98,135 @@ void Ledger::hold(int client, int agent, Value value, double grants) {
 
   addToHolding(client, agent, value);
   count(client, agent, value, 1, grants);
-  setFree(agent, without(agent, free(agent), value));
+  setFree(agent, without(agent, free(agent).get(), value));
 }
 
-void Ledger::release(int client, int agent, Value released) {
-  const int place = holdings_.find(agent, client);
-  if (place >= 0 && holdings_.value(agent, place) == EMPTY) holdings_.remove(agent, place);
-
-  const int flags = count(client, agent, released, -1, 0);
-  if (overcommitted.has(agent)) return uncounted_.push_back(agent);
-
-  const Value freed = (flags & LotFlag::SHARED) == 0 ? values_.keep(released) : values_.nonShared(released);
-  const Value before = free(agent);
-  setFree(agent, values_.plus(before, freed));
-  values_.drop(before);
-  values_.drop(freed);
+METE_NOINLINE size_t Ledger::countHeld(std::span<Return> returns) {
+  const size_t held = subtractAll(returns);
+  restore(returns.first(held));
+  return held;
 }
 
-void Ledger::finishReleases() {
-  for (; !uncounted_.empty(); uncounted_.pop_back()) recount(uncounted_.back());
+/** The first pass changes only the holdings, so it is easy to undo. The second one cannot fail. */
+METE_NOINLINE METE_FLATTEN size_t Ledger::release(std::span<Return> returns) {
+  const size_t held = subtractAll(returns);
+  if (held < returns.size()) {
+    restore(returns.first(held));
+    return held;
+  }
+
+  for (size_t at = 0; at < held; at++) {
+    if (held > CACHED_RETURNS) prefetchAhead(returns, at);
+
+    const Return& one = returns[at];
+    values_.drop(one.heldBefore);
+    if (one.unused != EMPTY) freeSubtracted(one.client, one.agent, one.unused);
+  }
+  recountReleased();
+  return held;
 }
 
 bool Ledger::releaseHolding(int client, int agent) {
   const int place = holdings_.find(agent, client);
   if (place < 0) return false;
 
-  const Value held = holdings_.value(agent, place);
-  holdings_.setValue(agent, place, EMPTY);
-  release(client, agent, held);
-  finishReleases();
-  values_.drop(held);
+  const ValueRef held = values_.keep(holdings_.value(agent, place));
+  removeHolding(agent, place);
+  freeSubtracted(client, agent, held.get());
+  recountReleased();
   return true;
+}
+
+/** Returns are on scattered agents, so without prefetching each would cause several cache misses. */
+void Ledger::prefetchAhead(std::span<const Return> returns, size_t at) const {
+  const auto prefetchLists = [this](const Return& one) {
+    holdings_.prefetchList(one.agent);
+    agents_.prefetchAgent(one.agent);
+    values_.prefetchValue(one.unused);
+    roles_.prefetchClient(one.client);
+  };
+  const auto prefetchEntries = [this](const Return& one) {
+    holdings_.prefetchEntries(one.agent);
+    agents_.prefetchValue(one.agent);
+    forest_.prefetchNode(roles_.clients[one.client].node);
+
+    // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
+    if (!agents_.agents[one.agent].taken || one.unused != one.offered) agents_.prefetchColumns(one.agent);
+  };
+  const auto prefetchHolding = [this](const Return& one) {
+    const int place = holdings_.find(one.agent, one.client);
+    if (place >= 0) values_.prefetchValue(holdings_.value(one.agent, place));
+  };
+  prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchHolding);
+}
+
+/** Subtracts the returns from their holdings, up to the first one that is not held. The result is their number. */
+size_t Ledger::subtractAll(std::span<Return> returns) {
+  for (size_t at = 0; at < returns.size(); at++) {
+    prefetchAhead(returns, at);
+    if (!subtract(returns[at])) return at;
+  }
+  return returns.size();
+}
+
+/**
+ * Subtracts a return from the client's holding, and moves the old holding to `heldBefore`. Returns false if the client
+ * does not hold the returned resources.
+ */
+bool Ledger::subtract(Return& one) {
+  const int place = holdings_.find(one.agent, one.client);
+  if (place < 0) return false;
+
+  Value& held = holdings_.value(one.agent, place);
+  if (one.unused == one.offered && values_.isSame(held, one.unused)) {
+    // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
+    values_.assign(one.unused, values_.keep(held));
+  } else if (!values_.contains(held, one.offered)) {
+    return false;
+  }
+
+  one.heldBefore = std::exchange(held, values_.minus(held, one.unused).detach());
+  return true;
+}
+
+/** Undoes `subtract`, starting with the last return. */
+METE_NOINLINE void Ledger::restore(std::span<Return> subtracted) {
+  for (auto one = subtracted.rbegin(); one != subtracted.rend(); ++one) {
+    Value& held = holdings_.value(one->agent, holdings_.find(one->agent, one->client));
+    values_.drop(std::exchange(held, one->heldBefore));
+  }
+}
+
+/** Frees resources that were subtracted from a client's holding, and removes the holding if it is empty. */
+void Ledger::freeSubtracted(int client, int agent, Value released) {
+  const int place = holdings_.find(agent, client);
+  if (place >= 0 && holdings_.value(agent, place) == EMPTY) holdings_.remove(agent, place);
+
+  const int flags = count(client, agent, released, -1, 0);
+  if (overcommitted.has(agent)) return uncounted_.push_back(agent);
+
+  const ValueRef freed = (flags & LotFlag::SHARED) == 0 ? values_.keep(released) : values_.nonShared(released);
+  setFree(agent, values_.plus(free(agent).get(), freed.get()));
+}
+
+/**
+ * Recomputes the free resources of the overcommitted agents that had a release. The released resources cannot simply be
+ * added, because such an agent may no longer have them. This comes last, or later returns would be freed twice.
+ */
+void Ledger::recountReleased() {
+  for (; !uncounted_.empty(); uncounted_.pop_back()) recount(uncounted_.back());
+}
+
+/** Computes what is free from the total and the holdings. */
+METE_NOINLINE void Ledger::recount(int agent) {
+  ValueRef rest = values_.keep(totals_[agent]);
+  overcommitted.remove(agent);
+
+  // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
+  for (int place = 0; place < holdings_.count(agent); place++) {
+    rest = without(agent, rest.get(), holdings_.value(agent, place));
+  }
+  setFree(agent, std::move(rest));
 }
 
 /**
@@ -139,14 +234,18 @@ bool Ledger::releaseHolding(int client, int agent) {
  * union of the flags of the value's lots.
  */
 int Ledger::count(int client, int agent, Value value, double sign, double grants) {
-  const Client& c = roles_.clients[client];
   const int flags = values_.sum(value, sign, amounts_, governed_);
+  countAmounts(client, grants);
+  if ((flags & LotFlag::SHARED) != 0) countShared(client, agent, value, sign);
+  return flags;
+}
 
+/** Adds the scratch vectors to the client's allocation in both sorters, and to the quota of its role. */
+void Ledger::countAmounts(int client, double grants) {
+  const Client& c = roles_.clients[client];
   forest_.allocate(c.node, amounts_.data(), grants);
   forest_.allocate(roles_.roles[c.role].roleNode, amounts_.data(), grants);
   roles_.consume(c.role, governed_.data());
-  if ((flags & LotFlag::SHARED) != 0) countShared(client, agent, value, sign);
-  return flags;
 }
 
 /**
@@ -167,39 +266,35 @@ METE_NOINLINE void Ledger::countShared(int client, int agent, Value value, doubl
 
 void Ledger::addToHolding(int client, int agent, Value value) {
   const int place = holdings_.find(agent, client);
-  if (place < 0) return holdings_.append(agent, client, values_.keep(value));
+  if (place < 0) return holdings_.append(agent, client, values_.keep(value).detach());
 
-  const Value before = holdings_.value(agent, place);
-  holdings_.setValue(agent, place, values_.plus(before, value));
-  values_.drop(before);
+  Value& held = holdings_.value(agent, place);
+  values_.assign(held, values_.plus(held, value));
+}
+
+void Ledger::removeHolding(int agent, int place) {
+  values_.drop(holdings_.value(agent, place));
+  holdings_.remove(agent, place);
 }
 
 /**
  * Returns `free` minus `held`, and marks the agent as overcommitted if `free` does not contain `held`. Shared lots are
- * not subtracted. Takes over the caller's reference to `free`.
+ * not subtracted.
  */
-Value Ledger::without(int agent, Value free, Value held) {
-  const Value taken = values_.nonShared(held);
-  if (!values_.contains(free, taken)) overcommitted.add(agent);
-
-  const Value rest = values_.minus(free, taken);
-  values_.drop(taken);
-  values_.drop(free);
-  return rest;
+ValueRef Ledger::without(int agent, Value free, Value held) {
+  const ValueRef taken = values_.nonShared(held);
+  if (!values_.contains(free, taken.get())) overcommitted.add(agent);
+  return values_.minus(free, taken.get());
 }
 
-/**
- * Sets the agent's free resources, and offers those that are not withheld. Takes over the caller's reference to `free`.
- */
-void Ledger::setFree(int agent, Value free) {
+/** Sets the agent's free resources, and offers those that are not withheld. */
+void Ledger::setFree(int agent, ValueRef free) {
   Withheld* withheld = withheldOn(agent);
-  if (withheld == nullptr) return agents_.setAvailable(agent, free);
+  if (withheld == nullptr) return agents_.setAvailable(agent, std::move(free));
 
-  const Value offered = values_.minus(free, withheld->wanted);
-  values_.drop(withheld->kept);
-  withheld->kept = values_.minus(free, offered);
-  values_.drop(free);
-  agents_.setAvailable(agent, offered);
+  ValueRef offered = values_.minus(free.get(), withheld->wanted.get());
+  withheld->kept = values_.minus(free.get(), offered.get());
+  agents_.setAvailable(agent, std::move(offered));
 }
 
 Ledger::Withheld* Ledger::withheldOn(int agent) {

@@ -1,7 +1,7 @@
 /**
  * The ledger: moves resources between an agent and its clients. Twin of src/allocator/engine/ledger.ts.
  *
- * Invariants between operations:
+ * Each public function keeps these invariants:
  *
  * 1. What is free on an agent is its total minus all its holdings. Shared lots stay free while they are held.
  * 2. The agent table offers all that is free, except what the caller withholds.
@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <unordered_map>
 #include <vector>
 
@@ -24,6 +25,20 @@
 #include "core/values.h"
 
 namespace mete {
+
+/** Resources that a client gives back on an agent. */
+struct Return {
+  int32_t client;
+  int32_t agent;
+  /** The client must hold all of this value. */
+  Value offered;
+  /** The part of `offered` that becomes free; a counted reference. The ledger may replace it by an equal value. */
+  Value unused;
+  /** Scratch space of the ledger: the client's holding before this return. */
+  Value heldBefore;
+  /** Whether the client declines the unused part. The ledger ignores this. */
+  bool isDeclined;
+};
 
 class Ledger {
  public:
@@ -40,22 +55,19 @@ class Ledger {
 
   void setTotal(int agent, Value total);
 
+  /** Adds a holding of a framework that is not a client yet. */
+  void addUnclaimed(int agent, Value value);
+
   /** Frees the holdings of unknown frameworks. */
   void dropUnclaimed(int agent);
-
-  /** Computes what is free from the total and the holdings. */
-  void recount(int agent);
 
   /** Sets the resources that cycles must not offer on an agent. */
   void withhold(int agent, Value wanted);
 
-  /** Returns all free resources of an agent, including withheld ones. The caller gets a reference to the value. */
-  Value free(int agent);
+  /** Returns all free resources of an agent, including withheld ones. */
+  ValueRef free(int agent);
 
-  /**
-   * Moves the resources of a grant from the agent to the client. Only shared lots are counted in the sorters here; the
-   * cycle counts all other lots itself. REQUIRES: the agent offers the value.
-   */
+  /** Moves the resources of a grant from the agent to the client. REQUIRES: the agent offers the value. */
   void grant(int client, int agent, Value granted);
 
   /** Like `grant`, for all resources that the agent offers. REQUIRES: the agent offers no shared lots. */
@@ -64,17 +76,11 @@ class Ledger {
   /** Gives resources to a client outside of a cycle. The sorters count them as `grants` grants. */
   void hold(int client, int agent, Value value, double grants);
 
-  /**
-   * Frees resources that the caller has already subtracted from a client's holding, and removes the holding if it is
-   * empty. REQUIRES: the caller calls `finishReleases` once it has released all that it subtracted.
-   */
-  void release(int client, int agent, Value released);
+  /** The number of returns before the first one that its client would no longer hold. Changes nothing. */
+  size_t countHeld(std::span<Return> returns);
 
-  /**
-   * Recomputes the free resources of the overcommitted agents that had a release. The released resources cannot simply
-   * be added, because such an agent may no longer have them.
-   */
-  void finishReleases();
+  /** Frees the unused parts of all returns, or of none if one is not held. The result is that of `countHeld`. */
+  size_t release(std::span<Return> returns);
 
   /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
   bool releaseHolding(int client, int agent);
@@ -82,15 +88,24 @@ class Ledger {
  private:
   /** `wanted` is what the caller wants to withhold on an agent. `kept` is the part of that which is free. */
   struct Withheld {
-    Value wanted;
-    Value kept;
+    ValueRef wanted;
+    ValueRef kept;
   };
 
+  void prefetchAhead(std::span<const Return> returns, size_t at) const;
+  size_t subtractAll(std::span<Return> returns);
+  bool subtract(Return& one);
+  void restore(std::span<Return> subtracted);
+  void freeSubtracted(int client, int agent, Value released);
+  void recountReleased();
+  void recount(int agent);
   int count(int client, int agent, Value value, double sign, double grants);
+  void countAmounts(int client, double grants);
   void countShared(int client, int agent, Value value, double sign);
   void addToHolding(int client, int agent, Value value);
-  Value without(int agent, Value free, Value held);
-  void setFree(int agent, Value free);
+  void removeHolding(int agent, int place);
+  ValueRef without(int agent, Value free, Value held);
+  void setFree(int agent, ValueRef free);
   Withheld* withheldOn(int agent);
 
   ValueStore& values_;
@@ -101,9 +116,9 @@ class Ledger {
   SharedHolds& holds_;
   std::vector<Value> totals_;
   std::unordered_map<int, Withheld> withheld_;
-  /** The overcommitted agents on which resources were released. `finishReleases` recomputes their free resources. */
+  /** The overcommitted agents on which resources were released. Empty between calls. */
   std::vector<int32_t> uncounted_;
-  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
+  /** Scratch vectors for `countAmounts`: the scalars of a value, and the part of them that counts for quota. */
   std::vector<double> amounts_;
   std::vector<double> governed_;
 };

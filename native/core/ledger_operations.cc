@@ -31,32 +31,22 @@ void defineDescriptor(Operands& p) {
 }
 
 void setAgentTotals(Operands& p) {
-  const Value total = p.value();
+  const ValueRef total = p.value();
   p.cycle.quotaMoved = true;
-  try {
-    for (int count = p.count(); count > 0; count--) p.tables.ledger.setTotal(p.agent(), total);
-  } catch (const EngineError&) {
-    p.tables.values.drop(total);
-    throw;
-  }
-  p.tables.values.drop(total);
+  for (int count = p.count(); count > 0; count--) p.tables.ledger.setTotal(p.agent(), total.get());
 }
 
 METE_FLATTEN void addHolding(Operands& p) {
   const int client = p.client();
   const int agent = p.agent();
   const int grants = p.count();
-  const Value value = p.value();
-  p.tables.ledger.hold(client, agent, value, grants);
-  p.tables.values.drop(value);
+  p.tables.ledger.hold(client, agent, p.value().get(), grants);
   p.cycle.quotaMoved = true;
 }
 
 void addUnclaimed(Operands& p) {
   const int agent = p.agent();
-  const Value value = p.value();
-  if (value != EMPTY) p.tables.holdings.append(agent, UNCLAIMED, value);
-  p.tables.ledger.recount(agent);
+  p.tables.ledger.addUnclaimed(agent, p.value().get());
   p.cycle.quotaMoved = true;
 }
 
@@ -67,9 +57,7 @@ void dropUnclaimed(Operands& p) {
 
 void withhold(Operands& p) {
   const int agent = p.agent();
-  const Value value = p.value();
-  p.tables.ledger.withhold(agent, value);
-  p.tables.values.drop(value);
+  p.tables.ledger.withhold(agent, p.value().get());
   p.cycle.quotaMoved = true;
 }
 
@@ -122,10 +110,9 @@ void releaseClient(Operands& p) {
 void addFilter(Operands& p) {
   const int client = p.client();
   const int agent = p.agent();
-  const Value value = p.value();
+  const ValueRef value = p.value();
   p.tables.output.clear();
-  p.tables.output.push(p.tables.refusals.addFilter(client, agent, value));
-  p.tables.values.drop(value);
+  p.tables.output.push(p.tables.refusals.addFilter(client, agent, value.get()));
 }
 
 void endOneFilter(Operands& p) {
@@ -154,11 +141,10 @@ METE_FLATTEN void endFilter(Operands& p) {
 void readFree(Operands& p) {
   Output& output = p.tables.output;
   const int agent = p.agent();
-  const Value free = p.tables.ledger.free(agent);
+  const ValueRef free = p.tables.ledger.free(agent);
   output.clear();
   output.push(p.tables.ledger.overcommitted.has(agent) ? 1 : 0);
-  output.pushValue(free);
-  p.tables.values.drop(free);
+  output.pushValue(free.get());
 }
 
 void readHolding(Operands& p) {
@@ -210,14 +196,13 @@ void findRefusals(Operands& p) {
   const RefusalTable& refusals = p.tables.refusals;
   Output& output = p.tables.output;
   const int agent = p.agent();
-  const Value value = p.value();
+  const ValueRef value = p.value();
   output.clear();
 
   for (int place = refusals.count(agent) - 1; place >= 0; place--) {
-    if (p.tables.values.contains(refusals.value(agent, place), value)) output.push(refusals.number(agent, place));
+    if (p.tables.values.contains(refusals.value(agent, place), value.get())) output.push(refusals.number(agent, place));
   }
   output.push(-1);
-  p.tables.values.drop(value);
 }
 
 void readRefusal(Operands& p) {

@@ -1,4 +1,4 @@
-/** Cuts offers to limits and headroom, and accounts for grants. */
+/** Cuts offers to limits and headroom. */
 #include "core/offering.h"
 
 #include <algorithm>
@@ -31,8 +31,7 @@ Offering::Offering(RoleTable& roles, AgentTable& agents, QuotaHeadroom& headroom
       guaranteedLots_(FIRST_LOTS, 0.0),
       usable_(FIRST_LOTS, 0),
       budget_(roles.kinds, 0.0),
-      sums_(roles.kinds, 0.0),
-      governed_(roles.kinds, 0.0) {}
+      sums_(roles.kinds, 0.0) {}
 
 void Offering::reserveLots(size_t count) {
   if (count <= lots.size()) return;
@@ -247,7 +246,7 @@ bool Offering::isWhole(int agent) const {
   return true;
 }
 
-METE_NOINLINE Value Offering::toValue(int agent) {
+METE_NOINLINE ValueRef Offering::toValue(int agent) {
   const Value available = agents_.available(agent);
   double* const out = values_.draftFor(values_.length(available));
   double* to = out;
@@ -277,29 +276,33 @@ void Offering::dropShared(int agent) {
   }
 }
 
-void Offering::settle(int agent, int top) {
-  const size_t at = roles_.index(top);
-  copyAmounts(allocated.data(), plain.data(), kinds_);
-  addAmounts(roles_.consumed.data() + at, plain.data(), kinds_);
+void Offering::settle(int agent) {
   for (int k = 0; guaranteed_ && k < kinds_; k++) headroom_.meet(k, guaranteedPlain_[k]);
+
   const Lots& agentLots = agents_.lots(agent);
   for (size_t l = 0; l < agentLots.size(); l++) {
     if (lots[l] <= 0) continue;
+
     const EngineLot& lot = agentLots[l];
     if ((lot.flags & LotFlag::SHARED) != 0) {
       grantedShared.insert(sharedLotKey(agent, lot));
-      continue;
+    } else if (guaranteed_ && isQuotaLot(lot)) {
+      headroom_.meet(lot.kind, guaranteedLots_[l]);
     }
-    if ((lot.flags & LotFlag::NON_SCALAR) == 0) allocated[lot.kind] += lots[l];
-    if (!isQuotaLot(lot)) continue;
-    roles_.consumed[at + lot.kind] += lots[l];
-    if (guaranteed_) headroom_.meet(lot.kind, guaranteedLots_[l]);
   }
 }
 
-void Offering::settleAll(int agent, int top) {
-  agents_.sum(agent, allocated, governed_);
-  addAmounts(roles_.consumed.data() + roles_.index(top), governed_.data(), kinds_);
+void Offering::countInDryRun(int agent, int top) {
+  const size_t at = roles_.index(top);
+  copyAmounts(allocated.data(), plain.data(), kinds_);
+  addAmounts(roles_.consumed.data() + at, plain.data(), kinds_);
+
+  const Lots& agentLots = agents_.lots(agent);
+  for (size_t l = 0; l < agentLots.size(); l++) {
+    const EngineLot& lot = agentLots[l];
+    if ((lot.flags & LotFlag::NON_SCALAR) == 0) allocated[lot.kind] += lots[l];
+    if (isQuotaLot(lot)) roles_.consumed[at + lot.kind] += lots[l];
+  }
 }
 
 }  // namespace mete

@@ -26,7 +26,7 @@ class Offering {
   /** The shaped offer: plain amounts, and an amount for each lot of the agent. */
   std::vector<double> plain;
   std::vector<double> lots;
-  /** The scalar amounts of the grant, without shared lots. `settle` writes them. */
+  /** The scalar amounts of a step of a dry run. `countInDryRun` writes them. */
   std::vector<double> allocated;
   /** The shared lots that this cycle has granted, by agent and descriptor. A cycle offers each shared lot only once. */
   std::unordered_set<uint64_t> grantedShared;
@@ -71,25 +71,20 @@ class Offering {
   /** Whether the shaped offer is all that the agent has left, and contains no shared lots. */
   bool isWhole(int agent) const;
 
-  /**
-   * Returns the shaped offer as a value, and gives the caller a reference to it. Ranges and sets are included whole.
-   */
-  Value toValue(int agent);
+  /** Returns the shaped offer as a value. Ranges and sets are included whole. */
+  ValueRef toValue(int agent);
 
   /** Removes shared lots from the shaped offer. A dry run cannot book them, and no task needs them. */
   void dropShared(int agent);
 
-  /**
-   * Counts the shaped offer in the role's quota consumption and guarantee, and writes `allocated`. It does not remove
-   * the resources from the agent.
-   */
-  void settle(int agent, int top);
+  /** Records that the cycle has placed the shaped offer: what it meets of a guarantee, and its shared lots. */
+  void settle(int agent);
 
   /**
-   * Like `settle`, for all that the agent has left. No offer needs to be shaped first.
-   * REQUIRES: the cycle is in stage 2, and the agent is uniform.
+   * Counts the shaped offer in the quota of a top-level role, and writes `allocated`. Only a dry run needs this,
+   * because the ledger counts real grants. REQUIRES: the offer has no shared lots.
    */
-  void settleAll(int agent, int top);
+  void countInDryRun(int agent, int top);
 
  private:
   void reserveLots(size_t count);
@@ -114,7 +109,6 @@ class Offering {
   std::vector<uint8_t> usable_;
   std::vector<double> budget_;
   std::vector<double> sums_;
-  std::vector<double> governed_;
 };
 
 }  // namespace mete

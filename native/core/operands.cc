@@ -104,7 +104,7 @@ const double* Operands::checkedVector(double high) {
   return start;
 }
 
-Value Operands::value() {
+ValueRef Operands::value() {
   const int length = smallInteger(valueEnd_ > 0 ? SAME_VALUE : 0, MAX_ID);
   if (length != SAME_VALUE) checkValue(static_cast<size_t>(length));
   return tables.values.make(ops_ + valueBegin_, ops_ + valueEnd_);

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/cycle.h"
-#include "core/returns.h"
+#include "core/staged_returns.h"
 
 namespace mete {
 
@@ -37,7 +37,7 @@ class Operands {
   Cycle& cycle;
   const int kinds;
   /** What the program has staged for its next RELEASE. */
-  Returns returns;
+  StagedReturns returns;
 
   /** Begins the program `ops[0, length)`. REQUIRES: no other thread writes to `ops` until the end. */
   void start(const double* ops, size_t length) {
@@ -112,8 +112,8 @@ class Operands {
   const double* vector();
   /** Like `vector`, but also accepts Infinity, which stands for no limit. */
   const double* limits();
-  /** Reads a value into the store. The caller gets a reference, and must drop it even if a later check fails. */
-  Value value();
+  /** Reads a value into the store. */
+  ValueRef value();
 
  private:
   static constexpr int MAX_ID = 1 << 24;

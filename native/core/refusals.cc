@@ -35,7 +35,7 @@ int32_t* RefusalTable::entryFor(int agent, Value value) {
 
   int32_t* entry = lists_.append(agent);
   entry[0] = takeNumber(agent);
-  entry[VALUE] = values_.keep(value);
+  entry[VALUE] = values_.keep(value).detach();
   entry[HASH] = hash;
   entry[CLIENT_BITS] = 0;
   return entry;

@@ -28,12 +28,12 @@ int32_t hashOfLots(const double* begin, const double* end) {
 
 }  // namespace
 
-METE_NOINLINE Value ValueStore::make(const double* begin, const double* end) {
+METE_NOINLINE Value ValueStore::makeValue(const double* begin, const double* end) {
   if (begin == end) return EMPTY;
 
   const int32_t hash = hashOfLots(begin, end);
   Recent& recent = recent_[static_cast<uint32_t>(hash) % RECENT_VALUES];
-  if (recent.hash == hash && hasLots(recent.value, begin, end)) return keep(recent.value);
+  if (recent.hash == hash && hasLots(recent.value, begin, end)) return keep(recent.value).detach();
 
   const size_t length = static_cast<size_t>(end - begin);
   const Value value = arena_.take(HEAD + length);
@@ -76,7 +76,7 @@ METE_NOINLINE METE_FLATTEN Value ValueStore::addValues(Value a, Value b) {
     if (order <= 0) i = lotEnd(i);
     if (order >= 0) j = lotEnd(j);
   }
-  return make(out, to);
+  return makeValue(out, to);
 }
 
 METE_NOINLINE size_t ValueStore::lotCount(Value value) const {
@@ -98,21 +98,21 @@ METE_NOINLINE METE_FLATTEN Value ValueStore::subtractValues(Value a, Value b) {
     to = order == 0 ? subtractLots(i, j, to) : copyLot(i, to);
     if (order == 0) j = lotEnd(j);
   }
-  return make(out, to);
+  return makeValue(out, to);
 }
 
-METE_NOINLINE Value ValueStore::nonShared(Value value) {
+METE_NOINLINE Value ValueStore::removeShared(Value value) {
   const double* last = end(value);
   const double* firstShared = begin(value);
   while (firstShared < last && !isShared(firstShared)) firstShared = lotEnd(firstShared);
-  if (firstShared == last) return keep(value);
+  if (firstShared == last) return keep(value).detach();
 
   double* const out = draftFor(length(value));
   double* to = out;
   for (const double* lot = begin(value); lot < last; lot = lotEnd(lot)) {
     if (!isShared(lot)) to = copyLot(lot, to);
   }
-  return make(out, to);
+  return makeValue(out, to);
 }
 
 bool ValueStore::isShared(const double* lot) const {

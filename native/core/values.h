@@ -2,8 +2,9 @@
  * Values: resources in flat memory, with their arithmetic. Twin of src/allocator/engine/values.ts.
  *
  * A value is a block of packed lots (packed_lots.h), and is identified by a number. A value never changes, so equal
- * agents, their offers and their filters can share one. Values are reference-counted: the caller owns a returned value,
- * and must `drop` it or transfer it. Arguments are only borrowed.
+ * agents, their offers and their filters can share one. Values are reference-counted. A `ValueRef` owns one
+ * reference, and a plain `Value` is only borrowed. Large tables store plain values, which take a quarter of the room;
+ * they count their references with `assign`, or with `ValueRef::detach` and `drop`.
  *
  * A small table remembers recent values by their hashes. If there are few distinct values, as with equal tasks, a new
  * value usually equals a recent one, which is then reused. Such values stay in the processor's cache, and are unpacked
@@ -15,6 +16,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "core/block_arena.h"
@@ -28,6 +30,36 @@ using Value = int32_t;
 
 /** The only value without lots. References to it need not be counted. */
 inline constexpr Value EMPTY = 0;
+
+class ValueStore;
+
+/** Owns one reference to a value, and drops it when it is destroyed or assigned to. */
+class [[nodiscard]] ValueRef {
+ public:
+  /** Refers to `EMPTY`. */
+  ValueRef() = default;
+  ValueRef(ValueRef&& other) noexcept : store_(other.store_), value_(other.detach()) {}
+  ~ValueRef();
+
+  ValueRef& operator=(ValueRef other) noexcept {
+    std::swap(store_, other.store_);
+    std::swap(value_, other.value_);
+    return *this;
+  }
+
+  Value get() const { return value_; }
+
+  /** Gives the reference to the caller, which must `drop` it. */
+  [[nodiscard]] Value detach() { return std::exchange(value_, EMPTY); }
+
+ private:
+  friend class ValueStore;
+
+  ValueRef(ValueStore* store, Value value) : store_(store), value_(value) {}
+
+  ValueStore* store_ = nullptr;
+  Value value_ = EMPTY;
+};
 
 class ValueStore {
  public:
@@ -71,15 +103,18 @@ class ValueStore {
   }
 
   /** Makes a value from these lots. REQUIRES: they are not part of a stored value, because the store may move. */
-  Value make(const double* begin, const double* end);
+  ValueRef make(const double* begin, const double* end) { return {this, makeValue(begin, end)}; }
 
-  /** Adds a reference to the value. */
-  Value keep(Value value) {
+  /** Returns another reference to the value. */
+  ValueRef keep(Value value) {
     block(value)[REFERENCES]++;
-    return value;
+    return {this, value};
   }
 
-  /** Removes a reference, and frees the value if that was the last one. */
+  /** Stores a reference in a cell of a table, and drops the one that was there. */
+  void assign(Value& cell, ValueRef value) { drop(std::exchange(cell, value.detach())); }
+
+  /** Removes a reference that no `ValueRef` owns, and frees the value if that was the last one. */
   void drop(Value value) {
     if (value == EMPTY || --block(value)[REFERENCES] > 0) return;
 
@@ -97,19 +132,19 @@ class ValueStore {
    * The sum of two values. If they have different descriptors for the same resource, the sum uses the same one as
    * `Resources.plus`: that of the value with more lots, or that of `a` if both have equally many.
    */
-  Value plus(Value a, Value b) {
+  ValueRef plus(Value a, Value b) {
     if (a == EMPTY) return keep(b);
-    return b == EMPTY ? keep(a) : addValues(a, b);
+    return b == EMPTY ? keep(a) : ValueRef(this, addValues(a, b));
   }
 
   /** Returns `a` minus `b`. An amount never drops below zero. */
-  Value minus(Value a, Value b) {
-    if (a == b || a == EMPTY) return EMPTY;
-    return b == EMPTY ? keep(a) : subtractValues(a, b);
+  ValueRef minus(Value a, Value b) {
+    if (a == b || a == EMPTY) return {};
+    return b == EMPTY ? keep(a) : ValueRef(this, subtractValues(a, b));
   }
 
   /** The value without its shared lots. */
-  Value nonShared(Value value);
+  ValueRef nonShared(Value value) { return {this, removeShared(value)}; }
 
   /**
    * Writes two vectors by kind, multiplied by `sign`: the value's scalars without shared lots, and the part of them
@@ -144,10 +179,14 @@ class ValueStore {
   const double* block(Value value) const { return arena_.cells() + value; }
 
   bool containsLots(Value whole, Value part) const;
-  Value addValues(Value a, Value b);
   size_t lotCount(Value value) const;
-  Value subtractValues(Value a, Value b);
   bool isShared(const double* lot) const;
+
+  /** These return a reference as a plain value: they are not inlined, and a `ValueRef` would be returned in memory. */
+  Value makeValue(const double* begin, const double* end);
+  Value addValues(Value a, Value b);
+  Value subtractValues(Value a, Value b);
+  Value removeShared(Value value);
 
   BlockArena<double> arena_;
   size_t count_ = 0;
@@ -155,5 +194,9 @@ class ValueStore {
   /** A scratch buffer. Results are written here first, because their length is not known in advance. */
   std::vector<double> draft_;
 };
+
+inline ValueRef::~ValueRef() {
+  if (value_ != EMPTY) store_->drop(value_);
+}
 
 }  // namespace mete

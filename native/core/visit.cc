@@ -410,17 +410,14 @@ METE_NOINLINE bool Visit::fitsDemand(int client) {
 /** Whether the client declined resources on this agent that cover the shaped offer. */
 METE_NOINLINE bool Visit::isRefused(int client) {
   const RefusalTable& refusals = tables_.refusals;
-  Value offer = EMPTY;
-  bool isCovered = false;
-  for (int at = refusals.count(agent_) - 1; at >= 0 && !isCovered; at--) {
+  ValueRef offer;
+  for (int at = refusals.count(agent_) - 1; at >= 0; at--) {
     if (!refusals.isRefusedBy(agent_, at, client)) continue;
 
-    if (offer == EMPTY) offer = offering_.toValue(agent_);
-    isCovered = tables_.values.contains(refusals.value(agent_, at), offer);
+    if (offer.get() == EMPTY) offer = offering_.toValue(agent_);
+    if (tables_.values.contains(refusals.value(agent_, at), offer.get())) return true;
   }
-
-  tables_.values.drop(offer);
-  return isCovered;
+  return false;
 }
 
 bool Visit::isExcluded(int client) const {
@@ -443,35 +440,30 @@ void Visit::useUp(int client) {
   if (c.room == 0 || !tables_.demands.isWaiting(client)) tables_.ready.updateClient(client);
 }
 
-/** Counts a grant of `offering_.allocated` in both sorters, and against the client's grant limit and demand. */
-void Visit::count(int client) {
-  const Client& c = tables_.roles.clients[client];
+/** Updates the state of the cycle after a grant to the client. */
+void Visit::noteGrant(int client) {
   counters_.grants++;
   hasGranted_ = true;
   useUp(client);
   tables_.agents.agents[agent_].grantedRun = run_;
   remainder_++;
-  tables_.forest.allocate(c.node, offering_.allocated.data(), 1);
-  tables_.forest.allocate(tables_.roles.roles[c.role].roleNode, offering_.allocated.data(), 1);
 }
 
 /** Grants all that the agent has left. */
 void Visit::grantAll(int client) {
-  const RoleTable& roles = tables_.roles;
   tables_.grants.add(client, agent_, tables_.agents.available(agent_), {});
-  offering_.settleAll(agent_, roles.roles[roles.clients[client].role].topRole);
   tables_.ledger.grantAll(client, agent_);
-  count(client);
+  noteGrant(client);
   anythingLeft_ = false;
 }
 
-/** Grants the shaped offer: moves it from the agent to the client, and counts it in both sorters and quota. */
+/** Grants the shaped offer. */
 METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
   const Client& c = tables_.roles.clients[client];
   const Role& role = tables_.roles.roles[c.role];
-  offering_.settle(agent_, role.topRole);
+  offering_.settle(agent_);
   book(client);
-  count(client);
+  noteGrant(client);
 
   if (stage_ == 1) {
     tables_.headroom.recount();
@@ -488,10 +480,9 @@ void Visit::book(int client) {
     return;
   }
 
-  const Value granted = offering_.toValue(agent_);
-  tables_.grants.add(client, agent_, granted, taskCut.tasks);
-  tables_.ledger.grant(client, agent_, granted);
-  tables_.values.drop(granted);
+  const ValueRef granted = offering_.toValue(agent_);
+  tables_.grants.add(client, agent_, granted.get(), taskCut.tasks);
+  tables_.ledger.grant(client, agent_, granted.get());
 }
 
 }  // namespace mete

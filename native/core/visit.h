@@ -166,7 +166,7 @@ class Visit {
   void grant(int client);
   void book(int client);
   void grantAll(int client);
-  void count(int client);
+  void noteGrant(int client);
 
   EngineTables& tables_;
   const EngineOptions& options_;

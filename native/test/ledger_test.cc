@@ -10,7 +10,7 @@
 
 #include "core/holdings.h"
 #include "core/mix32.h"
-#include "core/returns.h"
+#include "core/staged_returns.h"
 #include "test/sample_values.h"
 
 namespace mete {
@@ -68,19 +68,11 @@ class LedgerTest : public SampleValues {
     setTotal(TOTAL);
   }
 
-  void setTotal(const Numbers& lots) {
-    const Value total = make(lots);
-    ledger.setTotal(0, total);
-    values.drop(total);
-  }
+  void setTotal(const Numbers& lots) { ledger.setTotal(0, makeRef(lots).get()); }
 
-  void hold(int client, const Numbers& lots) {
-    const Value value = make(lots);
-    ledger.hold(client, 0, value, 1);
-    values.drop(value);
-  }
+  void hold(int client, const Numbers& lots) { ledger.hold(client, 0, makeRef(lots).get(), 1); }
 
-  Numbers freeLots() { return consume(ledger.free(0)); }
+  Numbers freeLots() { return lotsOf(ledger.free(0)); }
 
   Numbers heldBy(int client) const {
     const int place = tables.holdings.find(0, client);
@@ -117,6 +109,19 @@ TEST_F(LedgerTest, WhatIsHeldIsCountedAndNotFree) {
   EXPECT_EQ(freeLots(), (Numbers{CPUS, 7, PORTS, -2, 1, 9}));
 }
 
+TEST_F(LedgerTest, GrantsAreCountedInTheSortersAndInQuota) {
+  ledger.grant(0, 0, makeRef({CPUS, 3, PORTS, -2, 1, 1}).get());
+  EXPECT_EQ(freeLots(), (Numbers{CPUS, 5, PORTS, -2, 2, 9}));
+  EXPECT_EQ(countedForRole(), (Numbers{3, 0}));
+  EXPECT_EQ(tables.roles.consumed[0], 3);
+
+  ledger.grantAll(1, 0);
+  EXPECT_EQ(heldBy(1), (Numbers{CPUS, 5, PORTS, -2, 2, 9}));
+  EXPECT_EQ(freeLots(), Numbers{});
+  EXPECT_EQ(countedForRole(), (Numbers{8, 0}));
+  EXPECT_EQ(tables.roles.consumed[0], 8);
+}
+
 TEST_F(LedgerTest, SharedLotsStayFreeAndCountOnce) {
   setTotal({VOLUME, 1});
   hold(0, {VOLUME, 2});
@@ -151,9 +156,7 @@ TEST_F(LedgerTest, APortThatIsHeldTwiceIsFreeAfterBothReleases) {
 
 TEST_F(LedgerTest, WhatIsWithheldIsFreeButNotOffered) {
   hold(0, {CPUS, 6});
-  const Value wanted = make({CPUS, 5});
-  ledger.withhold(0, wanted);
-  values.drop(wanted);
+  ledger.withhold(0, makeRef({CPUS, 5}).get());
   EXPECT_EQ(freeLots(), (Numbers{CPUS, 2, PORTS, -2, 1, 9}));
   EXPECT_EQ(lotsOf(agents.available(0)), (Numbers{PORTS, -2, 1, 9}));
 
@@ -163,9 +166,8 @@ TEST_F(LedgerTest, WhatIsWithheldIsFreeButNotOffered) {
 }
 
 TEST_F(LedgerTest, UnclaimedHoldingsCountForNobody) {
-  for (int i = 0; i < 2; i++) tables.holdings.append(0, UNCLAIMED, make({CPUS, 3}));
+  for (int i = 0; i < 2; i++) ledger.addUnclaimed(0, makeRef({CPUS, 3}).get());
   hold(0, {CPUS, 1});
-  ledger.recount(0);
   EXPECT_EQ(freeLots(), (Numbers{CPUS, 1, PORTS, -2, 1, 9}));
   EXPECT_EQ(countedForRole(), (Numbers{1, 0}));
 
@@ -179,12 +181,12 @@ class ReturnsTest : public LedgerTest {
   ReturnsTest() { hold(0, TOTAL); }
 
   void stageReturn(int client, const Numbers& lots, bool isDeclined = false) {
-    returns.stageValue(make(lots));
+    returns.stageValue(makeRef(lots));
     returns.stageReturn(client, 0, returns.valueCount() - 1, isDeclined);
   }
 
   void stageUse(int number, const Numbers& lots) {
-    returns.stageValue(make(lots));
+    returns.stageValue(makeRef(lots));
     returns.stageUse(number, returns.valueCount() - 1);
   }
 
@@ -200,7 +202,7 @@ class ReturnsTest : public LedgerTest {
     EXPECT_EQ(returns.count() + returns.valueCount(), 0);
   }
 
-  Returns returns{tables};
+  StagedReturns returns{tables};
 };
 
 TEST_F(ReturnsTest, TheUnusedPartIsReleasedAndFiltered) {
@@ -220,6 +222,14 @@ TEST_F(ReturnsTest, SeveralReturnsEmptyAHolding) {
   EXPECT_EQ(finish(), (Numbers{ReleaseVerdict::VALID, 2, -1, -1}));
   EXPECT_EQ(tables.holdings.count(0), 0);
   EXPECT_EQ(freeLots(), TOTAL);
+}
+
+TEST_F(ReturnsTest, SeveralReturnsOnAShrunkAgentAreFreedOnce) {
+  setTotal({CPUS, 6, PORTS, -2, 1, 9});
+  for (int i = 0; i < 2; i++) stageReturn(0, {CPUS, 3});
+  EXPECT_EQ(finish(), (Numbers{ReleaseVerdict::VALID, 2, -1, -1}));
+  EXPECT_EQ(freeLots(), (Numbers{CPUS, 4}));
+  EXPECT_FALSE(ledger.overcommitted.has(0));
 }
 
 TEST_F(ReturnsTest, AReturnThatIsUsedUpGetsNoFilter) {

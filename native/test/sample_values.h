@@ -30,17 +30,13 @@ class SampleValues : public testing::Test {
     values.descriptors.add(values.descriptors[VOLUME], {});
   }
 
-  /** The caller gets the reference. */
-  Value make(const Numbers& lots) { return values.make(lots.data(), lots.data() + lots.size()); }
+  ValueRef makeRef(const Numbers& lots) { return values.make(lots.data(), lots.data() + lots.size()); }
+
+  /** The caller gets the reference, and may leave it undropped. */
+  Value make(const Numbers& lots) { return makeRef(lots).detach(); }
 
   Numbers lotsOf(Value value) const { return Numbers(values.begin(value), values.end(value)); }
-
-  /** As `lotsOf`; takes the reference. */
-  Numbers consume(Value value) {
-    Numbers lots = lotsOf(value);
-    values.drop(value);
-    return lots;
-  }
+  Numbers lotsOf(const ValueRef& value) const { return lotsOf(value.get()); }
 
   const EngineOptions options{.kinds = 2};
   EngineTables tables{options};

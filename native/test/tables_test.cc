@@ -81,13 +81,13 @@ using AgentTableTest = SampleValues;
 
 TEST_F(AgentTableTest, HeadroomCountsResourcesUnderQuota) {
   agents.setAgent(3, 1, true, 0);
-  agents.setAvailable(3, make({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, DISK, 2}));
+  agents.setAvailable(3, makeRef({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, DISK, 2}));
   EXPECT_EQ(agents.headroom, (Numbers{15, 40}));
   EXPECT_TRUE(agents.agents[3].indivisible);
   EXPECT_FALSE(agents.isUniform(3));
   EXPECT_EQ(agents.lots(3).size(), 4U) << "each indivisible copy is a lot";
 
-  agents.setAvailable(3, EMPTY);
+  agents.setAvailable(3, {});
   agents.removeAgent(3);
   EXPECT_EQ(agents.headroom, (Numbers{0, 0}));
   EXPECT_FALSE(agents.exists(3));
@@ -105,7 +105,7 @@ TEST_F(AgentTableTest, AgentsShareAValueUntilOneChanges) {
   EXPECT_EQ(agents.lots(1)[0].amount, 5);
 
   agents.shrink(1, values.minus(shared, make({CPUS, 1, SPECIAL_CPUS, 2})));
-  agents.setAvailable(2, make({SPECIAL_CPUS, 9}));
+  agents.setAvailable(2, makeRef({SPECIAL_CPUS, 9}));
   EXPECT_EQ(agents.lots(1)[0].amount, 3);
   EXPECT_EQ(agents.lots(0)[0].amount, 5);
   EXPECT_EQ(agents.lots(2)[0].amount, 9);
@@ -113,14 +113,14 @@ TEST_F(AgentTableTest, AgentsShareAValueUntilOneChanges) {
 }
 
 TEST_F(AgentTableTest, WhatWasTakenAsAWholeCanComeBack) {
-  const Value whole = make({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, PORTS, -2, 1, 3});
+  ValueRef whole = makeRef({CPUS, 10, MEM, 20, SPECIAL_CPUS, 5, RESERVED_MEM, 7, PORTS, -2, 1, 3});
   agents.setAgent(0, 1, true, 0);
-  agents.setAvailable(0, values.keep(whole));
+  agents.setAvailable(0, values.keep(whole.get()));
   agents.takeAll(0);
   EXPECT_FALSE(agents.hasAnything(0));
   EXPECT_EQ(agents.headroom, (Numbers{0, 0}));
 
-  agents.setAvailable(0, whole);
+  agents.setAvailable(0, std::move(whole));
   EXPECT_EQ(agents.headroom, (Numbers{15, 20}));
   Numbers all(2), governed(2);
   agents.sum(0, all, governed);
@@ -128,14 +128,14 @@ TEST_F(AgentTableTest, WhatWasTakenAsAWholeCanComeBack) {
   EXPECT_EQ(governed, (Numbers{15, 20}));
 
   agents.takeAll(0);
-  agents.setAvailable(0, make({CPUS, 1}));
+  agents.setAvailable(0, makeRef({CPUS, 1}));
   EXPECT_EQ(agents.headroom, (Numbers{1, 0})) << "new resources replace those that were taken";
   EXPECT_EQ(values.count(), 1U);
 }
 
 TEST_F(AgentTableTest, OnlyAgentsWithSomethingToOfferAreOpen) {
   for (int agent = 0; agent < 4; agent++) agents.setAgent(agent, agent, agent != 2, 0);
-  for (int agent = 0; agent < 3; agent++) agents.setAvailable(agent, make({CPUS, 1}));
+  for (int agent = 0; agent < 3; agent++) agents.setAvailable(agent, makeRef({CPUS, 1}));
   EXPECT_EQ(agents.open.size(), 2U);
 
   agents.closeAll();

@@ -93,10 +93,10 @@ using ValueStoreTest = SampleValues;
 TEST_F(ValueStoreTest, AddsAndSubtractsLotByLot) {
   const Value a = make({CPUS, 4, PORTS, -2, 1, 9, DISK, 2});
   const Value b = make({CPUS, 5, MEM, 7, PORTS, -4, 3, 3, 10, 12, DISK, 1});
-  EXPECT_EQ(consume(values.plus(a, b)), (Numbers{CPUS, 9, MEM, 7, PORTS, -2, 1, 12, DISK, 3}));
-  EXPECT_EQ(consume(values.minus(a, b)), (Numbers{PORTS, -4, 1, 2, 4, 9, DISK, 1}));
-  EXPECT_EQ(consume(values.minus(b, a)), (Numbers{CPUS, 1, MEM, 7, PORTS, -2, 10, 12}));
-  EXPECT_EQ(values.minus(a, make(lotsOf(a))), EMPTY);
+  EXPECT_EQ(lotsOf(values.plus(a, b)), (Numbers{CPUS, 9, MEM, 7, PORTS, -2, 1, 12, DISK, 3}));
+  EXPECT_EQ(lotsOf(values.minus(a, b)), (Numbers{PORTS, -4, 1, 2, 4, 9, DISK, 1}));
+  EXPECT_EQ(lotsOf(values.minus(b, a)), (Numbers{CPUS, 1, MEM, 7, PORTS, -2, 10, 12}));
+  EXPECT_EQ(values.minus(a, make(lotsOf(a))).detach(), EMPTY);
 }
 
 TEST_F(ValueStoreTest, ContainsSmallerValues) {
@@ -119,8 +119,8 @@ TEST_F(ValueStoreTest, VariantsCombineButAreNotTheSame) {
   EXPECT_FALSE(values.isSame(volume, mounted));
   EXPECT_TRUE(values.isSame(volume, make({VOLUME, 1})));
   EXPECT_FALSE(values.isSame(volume, EMPTY));
-  EXPECT_EQ(consume(values.plus(mounted, volume)), (Numbers{MOUNTED_VOLUME, 2}));
-  EXPECT_EQ(values.minus(volume, mounted), EMPTY);
+  EXPECT_EQ(lotsOf(values.plus(mounted, volume)), (Numbers{MOUNTED_VOLUME, 2}));
+  EXPECT_EQ(values.minus(volume, mounted).detach(), EMPTY);
 }
 
 TEST_F(ValueStoreTest, SumsScalarsWithoutSharedLots) {
@@ -130,7 +130,7 @@ TEST_F(ValueStoreTest, SumsScalarsWithoutSharedLots) {
   EXPECT_EQ(flags, LotFlag::RESERVED | LotFlag::NON_SCALAR | LotFlag::INDIVISIBLE | LotFlag::SHARED);
   EXPECT_EQ(all, (Numbers{-3, -25}));
   EXPECT_EQ(governed, (Numbers{-3, -20}));
-  EXPECT_EQ(consume(values.nonShared(value)), (Numbers{CPUS, 3, RESERVED_MEM, 5, PORTS, -2, 1, 9, DISK, 2}));
+  EXPECT_EQ(lotsOf(values.nonShared(value)), (Numbers{CPUS, 3, RESERVED_MEM, 5, PORTS, -2, 1, 9, DISK, 2}));
 }
 
 TEST_F(ValueStoreTest, AnEqualValueIsSharedOnlyWhileItExists) {
@@ -159,7 +159,7 @@ TEST_F(ValueStoreTest, TheLastReferenceFreesAValue) {
   const Value value = make({CPUS, 1});
   const size_t cells = values.cellCount();
   values.setMark(value, 7);
-  EXPECT_EQ(values.plus(value, EMPTY), value);
+  EXPECT_EQ(values.plus(value, EMPTY).detach(), value);
   values.drop(value);
   EXPECT_EQ(values.count(), 1U);
   values.drop(value);
@@ -167,6 +167,26 @@ TEST_F(ValueStoreTest, TheLastReferenceFreesAValue) {
 
   EXPECT_EQ(values.mark(make({MEM, 2})), -1);
   EXPECT_EQ(values.cellCount(), cells);
+}
+
+TEST_F(ValueStoreTest, AHandleDropsItsReferenceOnce) {
+  {
+    ValueRef first = makeRef({CPUS, 1});
+    ValueRef moved = std::move(first);
+    const ValueRef second = values.keep(moved.get());
+    moved = makeRef({CPUS, 2});
+    EXPECT_EQ(lotsOf(second), (Numbers{CPUS, 1}));
+    EXPECT_EQ(values.count(), 2U);
+
+    moved = {};
+    EXPECT_EQ(values.count(), 1U);
+  }
+  EXPECT_EQ(values.count(), 0U);
+
+  Value cell = make({CPUS, 1});
+  values.assign(cell, values.plus(cell, cell));
+  EXPECT_EQ(lotsOf(cell), (Numbers{CPUS, 2}));
+  EXPECT_EQ(values.count(), 1U);
 }
 
 }  // namespace

@@ -67,7 +67,8 @@ export class Division {
     const booking = this.hasPortion(client) ? this.bookings.get(client)! : this.addBooking(client);
 
     offering.dropShared(agent);
-    offering.settle(agent, this.topRoleOf(client));
+    offering.settle(agent);
+    offering.countInDryRun(agent, this.topRoleOf(client));
     agents.takeInDryRun(agent, offering.plain, offering.lots);
     headroom.recount();
     this.addToSorters(client, offering.allocated, 1);

@@ -1,5 +1,4 @@
 /** Operations on the ledger and its refusals (see `opcodes.ts`). Twin of native/core/ledger_operations. */
-import { UNCLAIMED } from './holdings.js';
 import { Op } from './opcodes.js';
 import type { Handlers, Operands } from './operands.js';
 import { EMPTY } from './values.js';
@@ -44,8 +43,8 @@ function addHolding(p: Operands): void {
 function addUnclaimed(p: Operands): void {
   const agent = p.agent();
   const value = p.value();
-  if (value !== EMPTY) p.tables.holdings.append(agent, UNCLAIMED, value);
-  p.tables.ledger.recount(agent);
+  p.tables.ledger.addUnclaimed(agent, value);
+  p.tables.values.drop(value);
   p.cycle.quotaMoved = true;
 }
 

@@ -1,7 +1,7 @@
 /**
  * The ledger: moves resources between an agent and its clients. Twin of native/core/ledger.
  *
- * Invariants between operations:
+ * Each public method keeps these invariants:
  *
  * 1. What is free on an agent is its total minus all its holdings. Shared lots stay free while they are held.
  * 2. The agent table offers all that is free, except what the caller withholds.
@@ -14,6 +14,7 @@ import { grown } from './grown.js';
 import { type HoldingTable, UNCLAIMED } from './holdings.js';
 import { LotFlag } from './opcodes.js';
 import { lotEnd } from './packed-lots.js';
+import type { ReturnList } from './return-list.js';
 import type { RoleTable } from './role-table.js';
 import type { SharedHolds } from './shared-holds.js';
 import type { SorterForest } from './sorter-forest.js';
@@ -38,9 +39,9 @@ export class Ledger {
   readonly overcommitted = new AgentSet();
   private totals = new Int32Array(0);
   private readonly withheld = new Map<number, Withheld>();
-  /** The overcommitted agents on which resources were released. `finishReleases` recomputes their free resources. */
+  /** The overcommitted agents on which resources were released. Empty between calls. */
   private readonly uncounted: number[] = [];
-  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
+  /** Scratch vectors for `countAmounts`: the scalars of a value, and the part of them that counts for quota. */
   private readonly amounts: Float64Array;
   private readonly governed: Float64Array;
 
@@ -58,14 +59,11 @@ export class Ledger {
 
   /** Drops the total and the holdings of an agent. */
   removeAgent(agent: number): void {
-    const { holdings, values } = this.tables;
+    const { holdings } = this.tables;
     for (let place = holdings.count(agent) - 1; place >= 0; place--) {
       const client = holdings.client(agent, place);
-      const held = holdings.value(agent, place);
-      if (client !== UNCLAIMED) this.count(client, agent, held, -1, 0);
-
-      values.drop(held);
-      holdings.remove(agent, place);
+      if (client !== UNCLAIMED) this.count(client, agent, holdings.value(agent, place), -1, 0);
+      this.removeHolding(agent, place);
     }
 
     this.withhold(agent, EMPTY);
@@ -80,27 +78,20 @@ export class Ledger {
     this.recount(agent);
   }
 
-  /** Frees the holdings of unknown frameworks. */
-  dropUnclaimed(agent: number): void {
+  /** Adds a holding of a framework that is not a client yet. */
+  addUnclaimed(agent: number, value: number): void {
     const { holdings, values } = this.tables;
-    for (let place = holdings.find(agent, UNCLAIMED); place >= 0; place = holdings.find(agent, UNCLAIMED)) {
-      values.drop(holdings.value(agent, place));
-      holdings.remove(agent, place);
-    }
+    if (value !== EMPTY) holdings.append(agent, UNCLAIMED, values.keep(value));
     this.recount(agent);
   }
 
-  /** Computes what is free from the total and the holdings. */
-  recount(agent: number): void {
-    const { holdings, values } = this.tables;
-    let free = values.keep(this.totals[agent]!);
-    this.overcommitted.delete(agent);
-
-    // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
-    for (let place = 0; place < holdings.count(agent); place++) {
-      free = this.without(agent, free, holdings.value(agent, place));
+  /** Frees the holdings of unknown frameworks. */
+  dropUnclaimed(agent: number): void {
+    const { holdings } = this.tables;
+    for (let place = holdings.find(agent, UNCLAIMED); place >= 0; place = holdings.find(agent, UNCLAIMED)) {
+      this.removeHolding(agent, place);
     }
-    this.setFree(agent, free);
+    this.recount(agent);
   }
 
   /** Sets the resources that cycles must not offer on an agent. */
@@ -122,24 +113,26 @@ export class Ledger {
     return values.plus(agents.available(agent), this.withheldOn(agent)?.kept ?? EMPTY);
   }
 
-  /**
-   * Moves the resources of a grant from the agent to the client. Only shared lots are counted in the sorters here; the
-   * cycle counts all other lots itself. REQUIRES: the agent offers the value.
-   */
+  /** Moves the resources of a grant from the agent to the client. REQUIRES: the agent offers the value. */
   grant(client: number, agent: number, granted: number): void {
     const { agents, values } = this.tables;
     this.addToHolding(client, agent, granted);
 
-    const taken = values.nonShared(granted);
-    if (taken !== granted) this.countShared(client, agent, granted, 1);
+    const flags = this.count(client, agent, granted, 1, 1);
+    const taken = (flags & LotFlag.SHARED) === 0 ? values.keep(granted) : values.nonShared(granted);
     agents.shrink(agent, values.minus(agents.available(agent), taken));
     values.drop(taken);
   }
 
   /** Like `grant`, for all resources that the agent offers. REQUIRES: the agent offers no shared lots. */
   grantAll(client: number, agent: number): void {
-    this.addToHolding(client, agent, this.tables.agents.available(agent));
-    this.tables.agents.takeAll(agent);
+    const { agents } = this.tables;
+    this.addToHolding(client, agent, agents.available(agent));
+
+    // The agent table has the sums at hand, while reading the value would miss the cache.
+    agents.sum(agent, this.amounts, this.governed);
+    this.countAmounts(client, 1);
+    agents.takeAll(agent);
   }
 
   /** Gives resources to a client outside of a cycle. The sorters count them as `grants` grants. */
@@ -151,11 +144,92 @@ export class Ledger {
     this.setFree(agent, this.without(agent, this.free(agent), value));
   }
 
+  /** The number of returns before the first one that its client would no longer hold. Changes nothing. */
+  countHeld(returns: ReturnList): number {
+    const held = this.subtractAll(returns);
+    this.restore(returns, held);
+    return held;
+  }
+
   /**
-   * Frees resources that the caller has already subtracted from a client's holding, and removes the holding if it is
-   * empty. REQUIRES: the caller calls `finishReleases` once it has released all that it subtracted.
+   * Frees the unused parts of all returns, or of none if one is not held. The result is that of `countHeld`. The first
+   * pass changes only the holdings, so it is easy to undo. The second one cannot fail.
    */
-  release(client: number, agent: number, released: number): void {
+  release(returns: ReturnList): number {
+    const held = this.subtractAll(returns);
+    if (held < returns.count) {
+      this.restore(returns, held);
+      return held;
+    }
+
+    const { client, agent, unused, heldBefore } = returns;
+    for (let at = 0; at < held; at++) {
+      this.tables.values.drop(heldBefore[at]!);
+      if (unused[at] !== EMPTY) this.freeSubtracted(client[at]!, agent[at]!, unused[at]!);
+    }
+    this.recountReleased();
+    return held;
+  }
+
+  /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
+  releaseHolding(client: number, agent: number): boolean {
+    const { holdings, values } = this.tables;
+    const place = holdings.find(agent, client);
+    if (place < 0) return false;
+
+    const held = values.keep(holdings.value(agent, place));
+    this.removeHolding(agent, place);
+    this.freeSubtracted(client, agent, held);
+    this.recountReleased();
+    values.drop(held);
+    return true;
+  }
+
+  /** Subtracts the returns from their holdings, up to the first one that is not held. The result is their number. */
+  private subtractAll(returns: ReturnList): number {
+    let held = 0;
+    while (held < returns.count && this.subtract(returns, held)) held++;
+    return held;
+  }
+
+  /**
+   * Subtracts a return from the client's holding, and moves the old holding to `heldBefore`. Returns false if the
+   * client does not hold the returned resources.
+   */
+  private subtract(returns: ReturnList, at: number): boolean {
+    const { holdings, values } = this.tables;
+    const agent = returns.agent[at]!;
+    const place = holdings.find(agent, returns.client[at]!);
+    if (place < 0) return false;
+
+    const held = holdings.value(agent, place);
+    const unused = returns.unused[at]!;
+    if (values.isSame(held, unused) && unused === returns.offered[at]) {
+      // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
+      returns.unused[at] = values.keep(held);
+      values.drop(unused);
+    } else if (!values.contains(held, returns.offered[at]!)) {
+      return false;
+    }
+
+    returns.heldBefore[at] = held;
+    holdings.setValue(agent, place, values.minus(held, returns.unused[at]!));
+    return true;
+  }
+
+  /** Undoes `subtract` for the first `count` returns, starting with the last one. */
+  private restore(returns: ReturnList, count: number): void {
+    const { holdings, values } = this.tables;
+    for (let at = count - 1; at >= 0; at--) {
+      const agent = returns.agent[at]!;
+      const place = holdings.find(agent, returns.client[at]!);
+      values.drop(holdings.value(agent, place));
+      holdings.setValue(agent, place, returns.heldBefore[at]!);
+    }
+  }
+
+  /** Frees resources that were subtracted from a client's holding, and removes the holding if it is empty. */
+  private freeSubtracted(client: number, agent: number, released: number): void {
     const { holdings, values } = this.tables;
     const place = holdings.find(agent, client);
     if (place >= 0 && holdings.value(agent, place) === EMPTY) holdings.remove(agent, place);
@@ -172,24 +246,23 @@ export class Ledger {
 
   /**
    * Recomputes the free resources of the overcommitted agents that had a release. The released resources cannot simply
-   * be added, because such an agent may no longer have them.
+   * be added, because such an agent may no longer have them. This comes last, or later returns would be freed twice.
    */
-  finishReleases(): void {
+  private recountReleased(): void {
     while (this.uncounted.length > 0) this.recount(this.uncounted.pop()!);
   }
 
-  /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
-  releaseHolding(client: number, agent: number): boolean {
+  /** Computes what is free from the total and the holdings. */
+  private recount(agent: number): void {
     const { holdings, values } = this.tables;
-    const place = holdings.find(agent, client);
-    if (place < 0) return false;
+    let free = values.keep(this.totals[agent]!);
+    this.overcommitted.delete(agent);
 
-    const held = holdings.value(agent, place);
-    holdings.setValue(agent, place, EMPTY);
-    this.release(client, agent, held);
-    this.finishReleases();
-    values.drop(held);
-    return true;
+    // Subtract one holding at a time. In a sum of several holdings, a port that is held twice would count only once.
+    for (let place = 0; place < holdings.count(agent); place++) {
+      free = this.without(agent, free, holdings.value(agent, place));
+    }
+    this.setFree(agent, free);
   }
 
   /**
@@ -197,15 +270,19 @@ export class Ledger {
    * union of the flags of the value's lots.
    */
   private count(client: number, agent: number, value: number, sign: number, grants: number): number {
-    const { forest, roles, values } = this.tables;
-    const role = roles.clientRole[client]!;
-    const flags = values.sum(value, sign, this.amounts, this.governed);
+    const flags = this.tables.values.sum(value, sign, this.amounts, this.governed);
+    this.countAmounts(client, grants);
+    if ((flags & LotFlag.SHARED) !== 0) this.countShared(client, agent, value, sign);
+    return flags;
+  }
 
+  /** Adds the scratch vectors to the client's allocation in both sorters, and to the quota of its role. */
+  private countAmounts(client: number, grants: number): void {
+    const { forest, roles } = this.tables;
+    const role = roles.clientRole[client]!;
     forest.allocate(roles.clientNode[client]!, this.amounts, 0, grants);
     forest.allocate(roles.roleNode[role]!, this.amounts, 0, grants);
     roles.consume(role, this.governed, 0);
-    if ((flags & LotFlag.SHARED) !== 0) this.countShared(client, agent, value, sign);
-    return flags;
   }
 
   /**
@@ -233,6 +310,12 @@ export class Ledger {
     const before = holdings.value(agent, place);
     holdings.setValue(agent, place, values.plus(before, value));
     values.drop(before);
+  }
+
+  private removeHolding(agent: number, place: number): void {
+    const { holdings, values } = this.tables;
+    values.drop(holdings.value(agent, place));
+    holdings.remove(agent, place);
   }
 
   /**

@@ -30,12 +30,11 @@ export class Offering {
   private readonly guaranteedPlain: Float64Array;
   private guaranteedLots = new Float64Array(16);
   private guaranteed = false;
-  /** The scalar amounts of the grant, without shared lots. `settle` writes them. */
+  /** The scalar amounts of a step of a dry run. `countInDryRun` writes them. */
   readonly allocated: Float64Array;
   private usable = new Uint8Array(16);
   private readonly budget: Float64Array;
   private readonly sums: Float64Array;
-  private readonly governed: Float64Array;
 
   constructor(tables: { roles: RoleTable; agents: AgentTable; headroom: QuotaHeadroom; values: ValueStore }) {
     this.values = tables.values;
@@ -48,7 +47,6 @@ export class Offering {
     this.allocated = new Float64Array(this.kinds);
     this.budget = new Float64Array(this.kinds);
     this.sums = new Float64Array(this.kinds);
-    this.governed = new Float64Array(this.kinds);
   }
 
   private reserveLots(count: number): void {
@@ -315,40 +313,36 @@ export class Offering {
     for (let l = 0; l < lots.length; l++) if ((lots[l]!.flags & LotFlag.SHARED) !== 0) this.lots[l] = 0;
   }
 
-  /**
-   * Counts the shaped offer in the role's quota consumption and guarantee, and writes `allocated`. It does not remove
-   * the resources from the agent.
-   */
-  settle(agent: number, top: number): void {
-    const { kinds, allocated, agents, roles } = this;
-    for (let k = 0, c = top * kinds; k < kinds; k++, c++) {
-      allocated[k] = this.plain[k]!;
-      roles.consumed[c]! += this.plain[k]!;
-      if (this.guaranteed) this.headroom.meet(k, this.guaranteedPlain[k]!);
-    }
-    const lots = agents.lots(agent);
+  /** Records that the cycle has placed the shaped offer: what it meets of a guarantee, and its shared lots. */
+  settle(agent: number): void {
+    for (let k = 0; this.guaranteed && k < this.kinds; k++) this.headroom.meet(k, this.guaranteedPlain[k]!);
+
+    const lots = this.agents.lots(agent);
     for (let l = 0; l < lots.length; l++) {
-      const amount = this.lots[l]!;
-      if (amount <= 0) continue;
+      if (this.lots[l]! <= 0) continue;
+
       const lot = lots[l]!;
-      if ((lot.flags & LotFlag.SHARED) !== 0) {
-        this.grantedShared.add(agent * DESCRIPTORS + lot.identity);
-        continue;
-      }
-      if ((lot.flags & LotFlag.NON_SCALAR) === 0) allocated[lot.kind]! += amount;
-      if (!isQuotaLot(lot)) continue;
-      roles.consumed[top * kinds + lot.kind]! += amount;
-      if (this.guaranteed) this.headroom.meet(lot.kind, this.guaranteedLots[l]!);
+      if ((lot.flags & LotFlag.SHARED) !== 0) this.grantedShared.add(agent * DESCRIPTORS + lot.identity);
+      else if (this.guaranteed && isQuotaLot(lot)) this.headroom.meet(lot.kind, this.guaranteedLots[l]!);
     }
   }
 
   /**
-   * Like `settle`, for all that the agent has left. No offer needs to be shaped first.
-   * REQUIRES: the cycle is in stage 2, and the agent is uniform.
+   * Counts the shaped offer in the quota of a top-level role, and writes `allocated`. Only a dry run needs this,
+   * because the ledger counts real grants. REQUIRES: the offer has no shared lots.
    */
-  settleAll(agent: number, top: number): void {
-    const { kinds, governed, agents, roles } = this;
-    agents.sum(agent, this.allocated, governed);
-    for (let k = 0, c = top * kinds; k < kinds; k++, c++) roles.consumed[c]! += governed[k]!;
+  countInDryRun(agent: number, top: number): void {
+    const { kinds, allocated, roles } = this;
+    for (let k = 0; k < kinds; k++) {
+      allocated[k] = this.plain[k]!;
+      roles.consumed[top * kinds + k]! += this.plain[k]!;
+    }
+
+    const lots = this.agents.lots(agent);
+    for (let l = 0; l < lots.length; l++) {
+      const lot = lots[l]!;
+      if ((lot.flags & LotFlag.NON_SCALAR) === 0) allocated[lot.kind]! += this.lots[l]!;
+      if (isQuotaLot(lot)) roles.consumed[top * kinds + lot.kind]! += this.lots[l]!;
+    }
   }
 }

@@ -8,7 +8,7 @@
 import type { Cycle } from './cycle.js';
 import { LotFlag, SAME_VALUE } from './opcodes.js';
 import { LOT_HEAD } from './packed-lots.js';
-import { Returns } from './returns.js';
+import { StagedReturns } from './staged-returns.js';
 import type { EngineTables } from './tables.js';
 
 const MAX_ID = 1 << 24;
@@ -30,14 +30,14 @@ export class Operands {
   private valueEnd = 0;
   private ops: Float64Array = new Float64Array(0);
   /** What the program has staged for its next RELEASE. */
-  readonly returns: Returns;
+  readonly returns: StagedReturns;
 
   constructor(
     readonly tables: EngineTables,
     readonly cycle: Cycle,
     readonly kinds: number,
   ) {
-    this.returns = new Returns(tables);
+    this.returns = new StagedReturns(tables);
   }
 
   /** Begins a program of `length` numbers. */

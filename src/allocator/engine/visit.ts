@@ -491,36 +491,31 @@ export class Visit {
     if (roles.clientRoom[client] === 0 || !demands.isWaiting(client)) ready.updateClient(client);
   }
 
-  /** Counts a grant of `offering.allocated` in both sorters, and against the client's grant limit and demand. */
-  private count(client: number): void {
-    const { forest, roles, agents } = this.tables;
-    const { allocated } = this.offering;
+  /** Updates the state of the cycle after a grant to the client. */
+  private noteGrant(client: number): void {
     this.counters.grants++;
     this.hasGranted = true;
     this.useUp(client);
-    agents.grantedRun[this.agent] = this.run;
+    this.tables.agents.grantedRun[this.agent] = this.run;
     this.remainder++;
-    forest.allocate(roles.clientNode[client]!, allocated, 0, 1);
-    forest.allocate(roles.roleNode[roles.clientRole[client]!]!, allocated, 0, 1);
   }
 
   /** Grants all that the agent has left. */
   private grantAll(client: number): void {
-    const { agents, grants, ledger, roles } = this.tables;
+    const { agents, grants, ledger } = this.tables;
     grants.add(client, this.agent, agents.available(this.agent), NO_TASKS);
-    this.offering.settleAll(this.agent, roles.topRole[roles.clientRole[client]!]!);
     ledger.grantAll(client, this.agent);
-    this.count(client);
+    this.noteGrant(client);
     this.anythingLeft = false;
   }
 
-  /** Grants the shaped offer: moves it from the agent to the client, and counts it in both sorters and quota. */
+  /** Grants the shaped offer. */
   private grant(client: number): void {
     const { headroom, roles } = this.tables;
     const role = roles.clientRole[client]!;
-    this.offering.settle(this.agent, roles.topRole[role]!);
+    this.offering.settle(this.agent);
     this.book(client);
-    this.count(client);
+    this.noteGrant(client);
 
     if (this.stage === 1) {
       const roleNode = roles.roleNode[role]!;

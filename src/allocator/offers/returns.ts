@@ -1,6 +1,6 @@
 /**
  * A batch of returns: resources that frameworks give back in one call, all or none. The engine checks and books them
- * (engine/returns.ts); this class resolves names, and then updates filters, demand and the scheduler.
+ * (engine/staged-returns.ts); this class resolves names, and then updates filters, demand and the scheduler.
  *
  * A call runs `begin`, adds its returns, and ends with `finish` or `cancel`. Until then nothing changes. Returns that
  * cannot fail may instead be deferred; the allocator runs `settle` before any other access to its state.
