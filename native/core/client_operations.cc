@@ -28,15 +28,6 @@ void setRole(Operands& p) {
   p.cycle.relaxed = true;
 }
 
-void removeRole(Operands& p) {
-  const int role = p.role();
-  const int node = p.tables.roles.roles[role].roleNode;
-  p.tables.roles.removeRole(role);
-  p.tables.ready.updateNode(node);
-  p.cycle.quotaMoved = true;
-  p.cycle.relaxed = true;
-}
-
 void setQuota(Operands& p) {
   const int role = p.role();
   const double* vector = p.vector();
@@ -175,7 +166,6 @@ void hold(Operands& p) {
 
 constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::SET_ROLE, setRole},
-    {Op::REMOVE_ROLE, removeRole},
     {Op::SET_QUOTA, setQuota},
     {Op::CONSUME, consume},
     {Op::SET_CLIENT, setClient},

@@ -20,7 +20,6 @@ struct Op {
     ALLOCATE = 8,
     ADJUST_NODE = 9,
     SET_ROLE = 10,
-    REMOVE_ROLE = 11,
     SET_QUOTA = 12,
     CONSUME = 13,
     SET_CLIENT = 14,

@@ -75,12 +75,6 @@ void RoleTable::setRole(int role, int roleNode, int frameworkRoot, int parentRol
   r.treeSalt = treeSalt;
 }
 
-void RoleTable::removeRole(int role) {
-  dropQuota(role);
-  bindRole(role, -1);
-  roles[role].known = false;
-}
-
 void RoleTable::dropQuota(int role) {
   Role& r = roles[role];
   if (r.hasGuarantees) guaranteed.erase(std::find(guaranteed.begin(), guaranteed.end(), role));

@@ -8,8 +8,7 @@
  * Invariants, after every operation:
  *   - a node belongs to at most one role and to at most one client: `roleAt` is the inverse of `Role::roleNode`,
  *     `clientAt` of `Client::node`, and both name existing nodes only (`dropNode` clears both);
- *   - the table has entries for the role of each known client, and for the parent and the top-level role of each known
- *     role, even if these roles were removed;
+ *   - roles are never removed, so the role of each client exists, and so do the ancestors of each role;
  *   - parent roles form no cycle.
  */
 #pragma once
@@ -133,7 +132,6 @@ class RoleTable {
 
   /** REQUIRES: each node exists or is -1. `parentRole` is -1, or exists and is not below `role`. */
   void setRole(int role, int roleNode, int frameworkRoot, int parentRole, uint32_t treeSalt);
-  void removeRole(int role);
 
   /** Sets the role's quota. `vector` has `kinds` guarantees, then `kinds` limits. */
   void setQuota(int role, const double* vector);

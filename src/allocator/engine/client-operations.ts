@@ -21,15 +21,6 @@ function setRole(p: Operands): void {
   p.cycle.relaxed = true;
 }
 
-function removeRole(p: Operands): void {
-  const role = p.role();
-  const node = p.tables.roles.roleNode[role]!;
-  p.tables.roles.removeRole(role);
-  p.tables.ready.updateNode(node);
-  p.cycle.quotaMoved = true;
-  p.cycle.relaxed = true;
-}
-
 function setQuota(p: Operands): void {
   const role = p.role();
   const at = p.vector();
@@ -155,7 +146,6 @@ function hold(p: Operands): void {
 
 export const CLIENT_OPERATIONS: Handlers = [
   [Op.SET_ROLE, setRole],
-  [Op.REMOVE_ROLE, removeRole],
   [Op.SET_QUOTA, setQuota],
   [Op.CONSUME, consume],
   [Op.SET_CLIENT, setClient],

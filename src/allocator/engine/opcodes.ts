@@ -30,8 +30,6 @@ export const Op = {
   ADJUST_NODE: 9,
   /** role, roleNode (-1: none), frameworkRoot (-1: none), parentRole (-1: top level), treeSalt. */
   SET_ROLE: 10,
-  /** role. */
-  REMOVE_ROLE: 11,
   /** role, K guarantees, K limits (Infinity: no limit). Only top-level roles have a quota. */
   SET_QUOTA: 12,
   /** role, K. Adds the amounts to the quota consumption of the role's top-level ancestor. */

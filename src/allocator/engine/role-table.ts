@@ -177,12 +177,6 @@ export class RoleTable {
     while (this.relaxed.length > 0) this.isRelaxed[this.relaxed.pop()!] = 0;
   }
 
-  removeRole(role: number): void {
-    this.dropQuota(role);
-    this.bindRole(role, -1);
-    this.known[role] = 0;
-  }
-
   private dropQuota(role: number): void {
     if (this.hasGuarantees[role] === 1) this.guaranteed.splice(this.guaranteed.indexOf(role), 1);
     if (this.hasLimits[role] === 1) this.limitedCount--;

@@ -58,10 +58,12 @@ function removeClient(world: World, client: WorldClient): void {
   if (client.node !== null) world.removeNode(client.node);
 }
 
+/** As in the allocator, the role keeps its number, and loses its nodes. */
 function removeRole(world: World, role: WorldRole): void {
   const used = [...world.roles.values()].some((other) => other.parent === role);
   if (used || role.root.children > 0 || [...world.clients.values()].some((client) => client.role === role)) return;
-  world.write(Op.REMOVE_ROLE, role.id);
+  if (role.parent === null) world.write(Op.SET_QUOTA, role.id, ...Array(world.kinds).fill(0), ...Array(world.kinds).fill(Infinity));
+  world.write(Op.SET_ROLE, role.id, -1, -1, role.parent?.id ?? -1, 0);
   world.roles.delete(role.id);
   if (role.node !== null) world.removeNode(role.node);
   world.removeNode(role.root);

@@ -84,6 +84,8 @@ export class World {
   private run = 0;
   readonly nodes = new Map<number, WorldNode>();
   readonly roles = new Map<number, WorldRole>();
+  /** Numbers of roles are never reused. */
+  private roleCount = 0;
   readonly clients = new Map<number, WorldClient>();
   readonly agents = new Set<number>();
   /** Those of the last cycle. */
@@ -201,7 +203,7 @@ export class World {
   }
 
   addRole(): void {
-    const id = freeId(new Set(this.roles.keys()));
+    const id = this.roleCount++;
     const parent = this.roles.size > 0 && this.choices.chance(40) ? this.choices.one([...this.roles.values()]) : null;
     const node = this.addNode(this.choices.one(this.rolesInner()), this.leafState());
     const root = this.addNode(null, NodeState.INTERNAL);
