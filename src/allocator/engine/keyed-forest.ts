@@ -5,6 +5,7 @@
 import type { EngineOptions, SortKeys } from './engine.js';
 import { ROLES } from './hierarchical-shares.js';
 import { KeyArguments } from './key-arguments.js';
+import { mergeSort } from './merge-sort.js';
 import { SorterForest } from './sorter-forest.js';
 
 export class KeyedForest extends SorterForest {
@@ -49,6 +50,11 @@ export class KeyedForest extends SorterForest {
       this.failure = error as Error;
       throw error;
     }
+  }
+
+  /** A radix sort does not apply: keys may be negative, and ranks come before them. */
+  protected override sortOrder(order: Int32Array, length: number): void {
+    mergeSort(order, length, this.inOrder);
   }
 
   override before(a: number, b: number): boolean {

@@ -10,8 +10,8 @@
  */
 import { grown } from './grown.js';
 import { HierarchicalShares, ROLES } from './hierarchical-shares.js';
-import { mergeSort } from './merge-sort.js';
 import { NodeState } from './opcodes.js';
+import { RadixSort } from './radix-sort.js';
 import { compareSiblings, weightedShare } from './share-order.js';
 
 const NO_ORDER = new Int32Array(0);
@@ -67,6 +67,7 @@ export class SorterForest {
   readonly totals: Float64Array;
   readonly unfairKinds: Uint8Array;
   private totalsVersion = 1;
+  private readonly radixSort = new RadixSort();
   /** Incremented when nodes, states, weights or labels change. Shuffles then collect their leaves again. */
   structureVersion = 0;
   /** Computes the shares in the tree of roles if that tree is ordered by H-DRF; otherwise null. */
@@ -290,7 +291,7 @@ export class SorterForest {
     return a < b;
   }
 
-  private readonly inOrder = (a: number, b: number): boolean => this.before(a, b);
+  protected readonly inOrder = (a: number, b: number): boolean => this.before(a, b);
 
   /** Index of the first of `order[low, high)` that does not come before `node`; `high` if all do. */
   private lowerBound(order: Int32Array, low: number, high: number, node: number): number {
@@ -416,7 +417,12 @@ export class SorterForest {
     this.orderLength[parent] = length;
     this.sortedAtTotals[parent] = this.totalsVersion;
     for (let i = 0; i < length; i++) this.rekey(order[i]!);
-    mergeSort(order, length, this.inOrder);
+    this.sortOrder(order, length);
+  }
+
+  /** Sorts nodes by their stored keys. The order is total, so all algorithms have the same result. */
+  protected sortOrder(order: Int32Array, length: number): void {
+    this.radixSort.sort(order, length, this.share, this.inOrder);
   }
 
   /**

@@ -62,7 +62,8 @@ function removeClient(world: World, client: WorldClient): void {
 function removeRole(world: World, role: WorldRole): void {
   const used = [...world.roles.values()].some((other) => other.parent === role);
   if (used || role.root.children > 0 || [...world.clients.values()].some((client) => client.role === role)) return;
-  if (role.parent === null) world.write(Op.SET_QUOTA, role.id, ...Array(world.kinds).fill(0), ...Array(world.kinds).fill(Infinity));
+  if (role.parent === null)
+    world.write(Op.SET_QUOTA, role.id, ...Array(world.kinds).fill(0), ...Array(world.kinds).fill(Infinity));
   world.write(Op.SET_ROLE, role.id, -1, -1, role.parent?.id ?? -1, 0);
   world.roles.delete(role.id);
   if (role.node !== null) world.removeNode(role.node);
