@@ -38,30 +38,34 @@ export abstract class AllocatorQueries {
     this.returns = new Returns(state);
   }
 
-  protected get state(): AllocatorState {
+  /**
+   * Releases the deferred returns, and returns the state. Methods get the state only from here, so no caller can see
+   * that a return was deferred. Getters do not call it: they read only what returns do not change.
+   */
+  protected settledState(): AllocatorState {
     this.returns.settle();
     return this.returns.state;
   }
 
   /** The engine in use: 'native' or 'typescript'. */
   get engineName(): string {
-    return this.state.program.engine.name;
+    return this.returns.state.program.engine.name;
   }
 
   /** Whether allocation is paused: until `resume`, or until enough agents have reregistered after a failover. */
   get isPaused(): boolean {
-    return this.state.paused;
+    return this.returns.state.paused;
   }
 
   /** How many agents must be added for a run to become pending: one, unless allocation is paused. */
   get agentsUntilRun(): number {
-    const { paused, expectedAgents, agents } = this.state;
+    const { paused, expectedAgents, agents } = this.returns.state;
     return paused ? Math.max(1, (expectedAgents ?? Infinity) - agents.size) : 1;
   }
 
   /** The time of the last `run` or `allocate`, in milliseconds. */
   get clockMs(): number {
-    return this.state.clockMs;
+    return this.returns.state.clockMs;
   }
 
   /**
@@ -74,112 +78,122 @@ export abstract class AllocatorQueries {
     roles: readonly string[] = [],
     requestId?: string,
   ): Generator<readonly WaitVerdict[]> {
-    const framework = frameworkOf(this.state, frameworkId);
-    return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs, requestId);
+    const state = this.settledState();
+    const framework = frameworkOf(state, frameworkId);
+    return explainWaiting(state, framework, frameworks.rolesOf(framework, roles), atMs, requestId);
   }
 
   /** Explains for a sample of agents why these clients are not offered them. The caller may pause at each yield. */
   sampleWaiting<C extends WaitingClient>(clients: readonly C[], atMs: number): Generator<WaitSample<C> | null> {
-    return sampleWaiting(this.state, clients, atMs);
+    return sampleWaiting(this.settledState(), clients, atMs);
   }
 
   /** What the framework waits for in this role, and which agents it may be offered. */
   waitingClient(frameworkId: string, role: string): WaitingClientView {
-    return viewWaitingClient(this.state, frameworkOf(this.state, frameworkId), role);
+    const state = this.settledState();
+    return viewWaitingClient(state, frameworkOf(state, frameworkId), role);
   }
 
   /** The clients that are offered free resources before the framework in this role. */
   precedence(frameworkId: string, role: string): Precedence {
-    return precedenceOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
+    const state = this.settledState();
+    return precedenceOf(state, frameworks.clientOf(state, frameworkId, role));
   }
 
   /** The next time at which `run` has work, in milliseconds of the caller's clock. */
   nextDeadlineMs(): number {
-    return runs.nextDeadlineMs(this.state);
+    return runs.nextDeadlineMs(this.settledState());
   }
 
   /** The last responses to inverse offers, by agent and framework. */
   inverseOfferStatuses(): Record<string, Record<string, InverseOfferResponse>> {
-    return inverse.inverseOfferStatuses(this.state);
+    return inverse.inverseOfferStatuses(this.settledState());
   }
 
   /** What a framework waits for in a role, and whether the agents can meet it. */
   demand(frameworkId: string, role: string): StatedDemand {
-    return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
+    const state = this.settledState();
+    return demandIn(state, frameworks.clientOf(state, frameworkId, role));
   }
 
   /** The calls for the master's job queue. They are not part of the library's interface. */
   get queue(): QueueCalls {
-    return new QueueCalls(() => this.state);
+    return new QueueCalls(() => this.settledState());
   }
 
   /** Whether requests with a duration still wait after the last run. */
   get isPlanning(): boolean {
-    return isPlanning(this.state);
+    return isPlanning(this.returns.state);
   }
 
   /** The earliest planned start of a framework's requests in a role, or of one of them; null if the plan has none. */
   plannedStart(frameworkId: string, role: string, index?: number): PlannedStartView | null {
-    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role), index);
+    const state = this.settledState();
+    return plannedStartOf(state, frameworks.clientOf(state, frameworkId, role), index);
   }
 
   /**
    * Explains what delays the first request with a duration, or the request `id`. The caller may pause at each yield.
    */
   explainPlan(frameworkId: string, role: string, id?: string): Generator<undefined, PlanExplanation | null> {
-    return explainPlan(this.state, frameworks.clientOf(this.state, frameworkId, role), id);
+    const state = this.settledState();
+    return explainPlan(state, frameworks.clientOf(state, frameworkId, role), id);
   }
 
   /** Past use of roles, by name; empty unless the role sorter is `usage`. */
   roleUsages(): RoleUsage[] {
-    return usageOfRoles(this.state);
+    return usageOfRoles(this.settledState());
   }
 
   /** Returns all metrics, under the names that Mesos uses. */
   metrics(): Record<string, number> {
-    return collectMetrics(this.state);
+    return collectMetrics(this.settledState());
   }
 
   /** Returns only the metrics on the duration of recent runs, which are cheap to compute in a cluster of any size. */
   runTimes(): Record<string, number> {
-    return collectRunTimes(this.state);
+    return collectRunTimes(this.settledState());
   }
 
   counters(): EngineCounters {
-    this.state.program.flush();
-    return this.state.program.engine.counters();
+    const state = this.settledState();
+    state.program.flush();
+    return state.program.engine.counters();
   }
 
   /** A view of an agent. Throws UNKNOWN_AGENT. */
   agent(agentId: string): AgentView {
-    return viewAgent(this.state, agentOf(this.state, agentId));
+    const state = this.settledState();
+    return viewAgent(state, agentOf(state, agentId));
   }
 
   /** Whether the whitelist allows agents with this hostname. */
   allowsHostname(hostname: string): boolean {
-    return allowsHostname(this.state, hostname);
+    return allowsHostname(this.settledState(), hostname);
   }
 
   /** A view of a framework. Throws UNKNOWN_FRAMEWORK. */
   framework(frameworkId: string): FrameworkView {
-    return viewFramework(this.state, frameworkOf(this.state, frameworkId));
+    const state = this.settledState();
+    return viewFramework(state, frameworkOf(state, frameworkId));
   }
 
   /** A view of a role; roles that nothing refers to have weight 1 and no quota. */
   role(name: string): RoleView {
     validateRole(name, 'name');
-    return viewRole(this.state, name);
+    return viewRole(this.settledState(), name);
   }
 
   /** Ids of all agents, frameworks, and names of all roles that something refers to. */
   list(): { agents: string[]; frameworks: string[]; roles: string[] } {
     if (this.isClosed) closed();
-    const roles = [...this.state.roleTree.roles()].map((role) => role.name);
-    return { agents: [...this.state.agents.keys()], frameworks: [...this.state.frameworks.keys()], roles };
+    const { agents, frameworks: byId, roleTree } = this.settledState();
+    const roles = [...roleTree.roles()].map((role) => role.name);
+    return { agents: [...agents.keys()], frameworks: [...byId.keys()], roles };
   }
 
   /** The whole state as JSON values; `restore` creates an allocator that continues identically. */
   snapshot(): AllocatorSnapshot {
-    return takeSnapshot(this.state);
+    return takeSnapshot(this.settledState());
   }
 }

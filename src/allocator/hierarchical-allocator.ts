@@ -107,34 +107,34 @@ export class HierarchicalAllocator extends AllocatorQueries {
   /** Throws MeteError (INVALID_ARGUMENT) for options out of range. */
   constructor(options: AllocatorOptions) {
     super(createState(options));
-    this.checks = new CallChecks(() => this.state);
-    this.preemption = new PreemptionCalls(() => this.state);
-    this.steering = new SteeringCalls(() => this.state, this.returns);
-    this.optimistic = new OptimisticCalls(() => this.state);
+    this.checks = new CallChecks(() => this.settledState());
+    this.preemption = new PreemptionCalls(() => this.settledState());
+    this.steering = new SteeringCalls(() => this.settledState(), this.returns);
+    this.optimistic = new OptimisticCalls(() => this.settledState());
   }
 
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */
   run(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return this.opened(runs.runRows(this.state, atMs, awaited)).toAllocation();
+    return this.opened(runs.runRows(this.settledState(), atMs, awaited)).toAllocation();
   }
 
   /** Works like `run`, but returns the offers as rows. */
   runRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return this.opened(runs.runRows(this.state, atMs, awaited));
+    return this.opened(runs.runRows(this.settledState(), atMs, awaited));
   }
 
   /** Runs a batch over all agents at `atMs`, regardless of the timer; the next batch is one interval later. */
   allocate(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return this.opened(runs.allocateRows(this.state, atMs, awaited)).toAllocation();
+    return this.opened(runs.allocateRows(this.settledState(), atMs, awaited)).toAllocation();
   }
 
   /** Works like `allocate`, but returns the offers as rows. */
   allocateRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
     if (this.isClosed) closed();
-    return this.opened(runs.allocateRows(this.state, atMs, awaited));
+    return this.opened(runs.allocateRows(this.settledState(), atMs, awaited));
   }
 
   private opened(offers: OfferColumns): OfferColumns {
@@ -148,88 +148,88 @@ export class HierarchicalAllocator extends AllocatorQueries {
    */
   explain(atMs: number, isBatch = false, awaited?: AwaitedFrameworks): Explanation {
     const asked: Verdict[] = [];
-    const options = { ...this.state.settings, engine: explainingEngine(asked), incremental: false };
+    const options = { ...this.settledState().settings, engine: explainingEngine(asked), incremental: false };
     const copy = HierarchicalAllocator.restore(this.snapshot(), options);
     const allocation = isBatch ? copy.allocate(atMs, awaited) : copy.run(atMs, awaited);
-    return { allocation, asked: nameVerdicts(copy.state, asked) };
+    return { allocation, asked: nameVerdicts(copy.settledState(), asked) };
   }
 
   /** Adds a framework; if active, a run over all agents becomes pending. Throws ALREADY_EXISTS, INVALID_ROLE … */
   addFramework(options: FrameworkOptions): void {
     checkFrameworkOptions(options);
-    frameworks.addFramework(this.state, options);
+    frameworks.addFramework(this.settledState(), options);
   }
 
   /** Changes roles, capabilities, suppressed roles, minimums and constraints of a framework in place. */
   updateFramework(frameworkId: string, update: FrameworkUpdate): void {
     checkFrameworkUpdate(update);
-    frameworks.updateFramework(this.state, frameworkId, update);
+    frameworks.updateFramework(this.settledState(), frameworkId, update);
   }
 
   /** Removes a framework with its filters; its resources become available. */
   removeFramework(frameworkId: string): void {
-    frameworks.removeFramework(this.state, frameworkId);
+    frameworks.removeFramework(this.settledState(), frameworkId);
   }
 
   activateFramework(frameworkId: string): void {
-    frameworks.activateFramework(this.state, frameworkId);
+    frameworks.activateFramework(this.settledState(), frameworkId);
   }
 
   /** Deactivates a framework: it keeps its resources, gets no offers and loses its filters. */
   deactivateFramework(frameworkId: string): void {
-    frameworks.deactivateFramework(this.state, frameworkId);
+    frameworks.deactivateFramework(this.settledState(), frameworkId);
   }
 
   addAgent(options: AgentOptions): void {
     checkAgentOptions(options);
-    addAgent(this.state, options);
+    addAgent(this.settledState(), options);
   }
 
   /** Adds equal agents, all or none; as `addAgent` for each of them, but faster. */
   addAgents(batch: AgentBatch): void {
     checkAgentBatch(batch);
-    addAgents(this.state, batch);
+    addAgents(this.settledState(), batch);
   }
 
   updateAgent(agentId: string, update: AgentUpdate): void {
     checkAgentUpdate(update);
-    agents.updateAgents(this.state, [agentId], update, 'agentId');
+    agents.updateAgents(this.settledState(), [agentId], update, 'agentId');
   }
 
   /** Gives agents the same update, all or none; as `updateAgent` for each of them, but faster. */
   updateAgents(ids: readonly string[], update: AgentUpdate): void {
     checkAgentIds(ids);
     checkBatchUpdate(update);
-    agents.updateAgents(this.state, ids, update, 'ids');
+    agents.updateAgents(this.settledState(), ids, update, 'ids');
   }
 
   removeAgent(agentId: string): void {
-    agents.removeAgent(this.state, agentId);
+    agents.removeAgent(this.settledState(), agentId);
   }
 
   activateAgent(agentId: string): void {
-    agents.setAgentActive(this.state, agentId, true);
+    agents.setAgentActive(this.settledState(), agentId, true);
   }
 
   /** The agent is not offered until it is activated again. */
   deactivateAgent(agentId: string): void {
-    agents.setAgentActive(this.state, agentId, false);
+    agents.setAgentActive(this.settledState(), agentId, false);
   }
 
   addResourceProvider(agentId: string, total: Resources, used: readonly Used[] = []): void {
     checkUses(used);
-    agents.addResourceProvider(this.state, agentId, total, used);
+    agents.addResourceProvider(this.settledState(), agentId, total, used);
   }
 
   /** Only agents with these hostnames are offered; null offers all. */
   updateWhitelist(hostnames: Iterable<string> | null): void {
-    agents.updateWhitelist(this.state, listOfHostnames(hostnames));
+    agents.updateWhitelist(this.settledState(), listOfHostnames(hostnames));
   }
 
   /** Checks the ids and otherwise ignores the call, as Mesos does. */
   requestResources(frameworkId: string, requests: readonly { readonly agentId?: string }[]): void {
     checkRequests(requests);
-    frameworks.requestResources(this.state, frameworkId, requests);
+    frameworks.requestResources(this.settledState(), frameworkId, requests);
   }
 
   /**
@@ -245,18 +245,18 @@ export class HierarchicalAllocator extends AllocatorQueries {
   ): void {
     checkText('role', role);
     checkConversions(conversions);
-    operations.updateAllocation(this.state, frameworkId, agentId, role, offered, conversions);
+    operations.updateAllocation(this.settledState(), frameworkId, agentId, role, offered, conversions);
   }
 
   /** Applies an operator's operations to free resources. Throws NOT_AVAILABLE if the resources are not free. */
   updateAvailable(agentId: string, list: readonly Operation[]): void {
     checkOperations(list);
-    operations.updateAvailable(this.state, agentId, list);
+    operations.updateAvailable(this.settledState(), agentId, list);
   }
 
   updateUnavailability(agentId: string, unavailability: Unavailability | null): void {
     checkUnavailability(unavailability);
-    agents.updateUnavailability(this.state, agentId, unavailability);
+    agents.updateUnavailability(this.settledState(), agentId, unavailability);
   }
 
   updateInverseOffer(
@@ -266,7 +266,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     filters: Filters | null = null,
   ): void {
     checkFilters(filters);
-    inverse.updateInverseOffer(this.state, agentId, frameworkId, status, filters);
+    inverse.updateInverseOffer(this.settledState(), agentId, frameworkId, status, filters);
   }
 
   /**
@@ -335,12 +335,12 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /** Suppresses offers in these roles (all if none is named) until they are revived. Filters stay. */
   suppressOffers(frameworkId: string, roles: readonly string[] = []): void {
-    frameworks.suppressOffers(this.state, frameworkId, roles);
+    frameworks.suppressOffers(this.settledState(), frameworkId, roles);
   }
 
   /** Revives offers in these roles (all if none is named) and drops their filters; a run over all agents is due. */
   reviveOffers(frameworkId: string, roles: readonly string[] = []): void {
-    frameworks.reviveOffers(this.state, frameworkId, roles);
+    frameworks.reviveOffers(this.settledState(), frameworkId, roles);
   }
 
   /**
@@ -355,7 +355,13 @@ export class HierarchicalAllocator extends AllocatorQueries {
     unanswered: readonly OfferedResources[] = [],
   ): void {
     // The cast is safe because `checkDemand` converts plain amounts.
-    frameworks.setDemand(this.state, frameworkId, role, requests as readonly DemandRequest[] | null, unanswered);
+    frameworks.setDemand(
+      this.settledState(),
+      frameworkId,
+      role,
+      requests as readonly DemandRequest[] | null,
+      unanswered,
+    );
   }
 
   /**
@@ -366,13 +372,13 @@ export class HierarchicalAllocator extends AllocatorQueries {
     checkHeld('held', held);
     checkEnd('fromMs', fromMs);
     checkEnd('toMs', toMs);
-    moveEnd(this.state, held, fromMs, toMs);
+    moveEnd(this.settledState(), held, fromMs, toMs);
   }
 
   /** Replaces the estimated end times of tasks without a time limit. Plans use estimates, but promises do not. */
   expectEnds(ends: readonly ExpectedEnd[]): void {
     checkExpectedEnds(ends);
-    expectEnds(this.state, ends);
+    expectEnds(this.settledState(), ends);
   }
 
   /**
@@ -382,19 +388,19 @@ export class HierarchicalAllocator extends AllocatorQueries {
   updateQuotas(quotas: ReadonlyMap<string, Quota>, options: { readonly force?: boolean } = {}): void {
     checkQuotas(quotas);
     checkForce(options);
-    quota.updateQuotas(this.state, quotas, options.force ?? false);
+    quota.updateQuotas(this.settledState(), quotas, options.force ?? false);
   }
 
   /** Sets guarantees and limits of a top-level role without checking capacity. Throws INVALID_QUOTA. */
   updateQuota(role: string, value: Quota): void {
     checkQuotaShape(role, value);
-    quota.updateQuota(this.state, role, value);
+    quota.updateQuota(this.settledState(), role, value);
   }
 
   /** Sets weights of roles against their siblings; all or none. Throws INVALID_WEIGHT. */
   updateWeights(weights: readonly { readonly role: string; readonly weight: number }[]): void {
     checkWeights(weights);
-    quota.updateWeights(this.state, weights);
+    quota.updateWeights(this.settledState(), weights);
   }
 
   /**
@@ -404,22 +410,22 @@ export class HierarchicalAllocator extends AllocatorQueries {
   recoverRoleUsages(atMs: number, usages: readonly RoleUsage[]): void {
     checkTime('atMs', atMs);
     checkRoleUsages('usages', usages);
-    setUsage(this.state, atMs, usages);
+    setUsage(this.settledState(), atMs, usages);
   }
 
   /** Pauses allocation until `resume`; events do not trigger runs. */
   pause(): void {
-    runs.pause(this.state);
+    runs.pause(this.settledState());
   }
 
   resume(): void {
-    runs.resume(this.state);
+    runs.resume(this.settledState());
   }
 
   /** Pauses allocation after a failover until enough agents have reregistered; see docs/internals/allocator.md. */
   recover(expectedAgentCount: number, quotas: ReadonlyMap<string, Quota>): void {
     checkQuotas(quotas);
-    quota.recover(this.state, expectedAgentCount, quotas);
+    quota.recover(this.settledState(), expectedAgentCount, quotas);
   }
 
   /** Restores a snapshot. `options` must be as before, except engine and stopwatch. Throws INVALID_SNAPSHOT. */
@@ -429,7 +435,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /** REQUIRES: this allocator is new, and has the options that `optionsFor` returns. */
   protected load(snapshot: AllocatorSnapshot): this {
-    restoreInto(this.state, snapshot);
+    restoreInto(this.settledState(), snapshot);
     return this;
   }
 
@@ -440,7 +446,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /** An independent copy, for what-if analysis. */
   fork(): HierarchicalAllocator {
-    const fork = this.restored(this.snapshot(), this.state.settings);
+    const fork = this.restored(this.snapshot(), this.settledState().settings);
     fork.returns.returnedRows.inherit(this.returns.returnedRows);
     return fork;
   }
@@ -449,11 +455,13 @@ export class HierarchicalAllocator extends AllocatorQueries {
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.state.program.engine.close();
+
+    const state = this.settledState();
+    state.program.engine.close();
 
     // Every call that changes state uses the program or the ledger, so these getters make all such calls throw.
-    Object.defineProperty(this.state, 'program', { get: closed });
-    Object.defineProperty(this.state, 'ledger', { get: closed });
-    Object.defineProperty(this.state.agents, 'ledger', { get: closed });
+    Object.defineProperty(state, 'program', { get: closed });
+    Object.defineProperty(state, 'ledger', { get: closed });
+    Object.defineProperty(state.agents, 'ledger', { get: closed });
   }
 }

@@ -15,11 +15,7 @@ import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 
 export class CallChecks {
-  constructor(private readonly currentState: () => AllocatorState) {}
-
-  private get state(): AllocatorState {
-    return this.currentState();
-  }
+  constructor(private readonly settledState: () => AllocatorState) {}
 
   /**
    * Checks the arguments of `addAgent`, or of `updateAgent` for a known agent. It assumes that `others` more agents
@@ -27,10 +23,11 @@ export class CallChecks {
    */
   agent(id: string, agent: AgentUpdate & { readonly total: Resources }, others = 0): void {
     checkAgentOptions(agent);
-    const { agents, totals } = this.state;
+    const state = this.settledState();
+    const { agents, totals } = state;
     const before = agents.get(id)?.total.scalarQuantities() ?? NO_QUANTITIES;
     totals.check('total', before, scalarsOf([[agent.total, 1 + others]]));
-    ensureKindsOf(this.state, 'total', agent.total);
+    ensureKindsOf(state, 'total', agent.total);
   }
 
   /**
@@ -39,12 +36,12 @@ export class CallChecks {
    */
   framework(update: FrameworkUpdate): void {
     checkFrameworkUpdate(update);
-    checkFramework(this.state, update);
+    checkFramework(this.settledState(), update);
   }
 
   /** Checks the arguments of `updateQuotas` as if `force` were set. Throws INVALID_QUOTA, LIMIT_EXCEEDED. */
   quotas(quotas: ReadonlyMap<string, Quota>): void {
     checkQuotaShapes(quotas);
-    checkQuotas(this.state, quotas);
+    checkQuotas(this.settledState(), quotas);
   }
 }

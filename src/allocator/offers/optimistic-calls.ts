@@ -14,18 +14,18 @@ import { filterDeadlineMs } from './allocated-resources.js';
 import { type FairShare, fairShares, type Holder } from './fair-shares.js';
 
 export class OptimisticCalls {
-  constructor(private readonly currentState: () => AllocatorState) {}
+  constructor(private readonly settledState: () => AllocatorState) {}
 
   /** What is free on an agent, and not kept for a planned start. */
   available(agentId: string): Resources {
-    const state = this.currentState();
+    const state = this.settledState();
     const { available, index } = agentOf(state, agentId);
     return available.minus(state.scheduler.withheld.get(index) ?? Resources.EMPTY);
   }
 
   /** The agents on which resources are kept for a planned start or a gang. */
   *agentsWithPlans(): Generator<string> {
-    const { scheduler, gangs, agents } = this.currentState();
+    const { scheduler, gangs, agents } = this.settledState();
     for (const index of scheduler.withheld.keys()) yield agents.ids[index]!;
     yield* gangs.gathering?.gang.pieces.keys() ?? [];
   }
@@ -34,7 +34,7 @@ export class OptimisticCalls {
    * Filters the resources that a framework has in optimistic offers of an agent, so that they are not offered twice.
    */
   filterHeld(frameworkId: string, agentId: string, resources: Resources): void {
-    const state = this.currentState();
+    const state = this.settledState();
     const agent = state.agents.get(agentId);
     if (agent === undefined) return;
 
@@ -45,7 +45,7 @@ export class OptimisticCalls {
 
   /** Sets the filter of a declined optimistic offer. */
   refuse({ frameworkId, role, agentId, resources }: ReturnedOffer, filters: Filters | null): void {
-    const state = this.currentState();
+    const state = this.settledState();
     const deadlineMs = filterDeadlineMs(state, filters);
     if (deadlineMs === 0) return;
 
@@ -55,7 +55,7 @@ export class OptimisticCalls {
 
   /** Whether a filter of an earlier decline covers these resources. */
   isRefused({ frameworkId, role, agentId, resources }: ReturnedOffer): boolean {
-    const state = this.currentState();
+    const state = this.settledState();
     const client = frameworkOf(state, frameworkId).clients.get(role)!;
     return state.filters.clientsRefusing(agentOf(state, agentId), resources, 'declined').has(client.index);
   }
@@ -70,7 +70,7 @@ export class OptimisticCalls {
     quotaRoles: Iterable<string>,
     returned: readonly OpenOffers[],
   ): Quantities {
-    const { roleTree } = this.currentState();
+    const { roleTree } = this.settledState();
     const top = topLevelRole(role);
     const { limits, guarantees } = roleTree.quota(top);
     const { consumed, free } = this.readQuota(top, returned);
@@ -96,7 +96,7 @@ export class OptimisticCalls {
   }
 
   private readQuota(top: string, returned: readonly OpenOffers[]): { consumed: Quantities; free: Quantities } {
-    const { encoding, program } = this.currentState();
+    const { encoding, program } = this.settledState();
     const number = encoding.role(top);
     const quotaValues = new Float64Array(2 * encoding.kinds);
     program.flush();
@@ -118,7 +118,7 @@ export class OptimisticCalls {
     frameworkIds: readonly string[],
     open: Iterable<OpenOffers>,
   ): FairShare[] {
-    const state = this.currentState();
+    const state = this.settledState();
     const others = frameworkIds.flatMap((id) => [...(state.frameworks.get(id)?.clients.values() ?? [])]);
     return fairShares(state, holders, waiting, others, open);
   }

@@ -2,8 +2,11 @@
  * A batch of returns: resources that frameworks give back in one call, all or none. The engine checks and books them
  * (engine/staged-returns.ts); this class resolves names, and then updates filters, demand and the scheduler.
  *
- * A call runs `begin`, adds its returns, and ends with `finish` or `cancel`. Until then nothing changes. Returns that
- * cannot fail may instead be deferred; the allocator runs `settle` before any other access to its state.
+ * A call runs `begin`, adds its returns, and ends with `finish` or `cancel`. Until then nothing changes.
+ *
+ * Only `defer` keeps a batch open beyond a call, and only for returns that cannot fail. It exists for callers that
+ * answer offers one by one: in a batch, the engine fetches the memory of later returns ahead. Without it, a round takes
+ * 1.4 times as long. `AllocatorQueries.settledState` ends such a batch before any other use of the state.
  */
 import { Resources } from '../../resources/resources.js';
 import { countReturn } from '../demand/answered-offers.js';

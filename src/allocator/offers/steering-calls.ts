@@ -37,48 +37,49 @@ export class SteeringCalls {
   private readonly named = new AgentSet();
   private nothing = new Float64Array(0);
 
+  /** Only the getters read `returns.state` directly. Deferred returns do not affect them. */
   constructor(
-    private readonly currentState: () => AllocatorState,
+    private readonly settledState: () => AllocatorState,
     private readonly returns: Returns,
   ) {}
 
   get intervalMs(): number {
-    return this.currentState().settings.allocationIntervalMs;
+    return this.returns.state.settings.allocationIntervalMs;
   }
 
   get nextBatchMs(): number {
-    return this.currentState().nextBatchMs;
+    return this.returns.state.nextBatchMs;
   }
 
   /** Whether a run over all agents is due, so that no agent needs to be passed on. */
   get isFullRunDue(): boolean {
-    const { pending, pendingAll } = this.currentState();
+    const { pending, pendingAll } = this.returns.state;
     return pending && pendingAll;
   }
 
   /** Whether stated demand has agents of several families to choose from, and no request waits for a planned start. */
   get mayMatchLater(): boolean {
-    const { families, scheduler } = this.currentState();
+    const { families, scheduler } = this.returns.state;
     return families.areSeveral && scheduler.queues.waiting.size === 0;
   }
 
-  get nextExpiryMs(): number {
-    return nextExpiryMs(this.currentState());
+  nextExpiryMs(): number {
+    return nextExpiryMs(this.settledState());
   }
 
   /** Skips idle batches for a master that runs in virtual time. See `skipBatches` in run.ts. */
   skipBatches(untilMs: number): void {
-    skipBatches(this.currentState(), untilMs);
+    skipBatches(this.settledState(), untilMs);
   }
 
   /** Returns a framework's client in a role. The client is valid while the framework is subscribed to the role. */
   clientOf(frameworkId: string, role: string): Client {
-    return frameworkOf(this.currentState(), frameworkId).clients.get(role)!;
+    return frameworkOf(this.settledState(), frameworkId).clients.get(role)!;
   }
 
   /** Appends a framework's active clients that have queued jobs or unmet demand. This runs for each used offer. */
   addWaitingClients(frameworkId: string, clients: Client[]): void {
-    const state = this.currentState();
+    const state = this.settledState();
     for (const client of frameworkOf(state, frameworkId).clients.values()) {
       const mayWait = client.demand?.some(isUnmet) === true || hasQueued(state, client);
       if (mayWait && client.role.frameworks.isActive(frameworkId)) clients.push(client);
@@ -87,7 +88,7 @@ export class SteeringCalls {
 
   /** Limits the further grants of a client, if it still exists. The overdraft counts in visits that allow it. */
   setLimits(client: Client, grants: number, overdraftGrants: number): void {
-    const { clients, program } = this.currentState();
+    const { clients, program } = this.settledState();
     if (clients.records[client.index] !== client) return;
 
     const room = grants < MAX_GRANTS ? grants : -1;
@@ -101,23 +102,23 @@ export class SteeringCalls {
 
   /** Changes a client's count of grants. Among equal shares, the client with fewer grants comes first. */
   addGrants(client: Client, grants: number): void {
-    const { program, encoding } = this.currentState();
+    const { program, encoding } = this.settledState();
     if (this.nothing.length !== encoding.kinds) this.nothing = new Float64Array(encoding.kinds);
     program.hold(client.index, grants, 1, this.nothing, this.nothing);
   }
 
   partOfCpus(cpusMilli: number): number {
-    return cpusMilli === 0 ? 0 : cpusMilli / (this.currentState().totals.amounts().get('cpus') ?? Infinity);
+    return cpusMilli === 0 ? 0 : cpusMilli / (this.settledState().totals.amounts().get('cpus') ?? Infinity);
   }
 
   /** Promises that every offer for stated demand is returned whole, or passed to `answer`. */
   reportLaunches(): void {
-    this.currentState().reportsLaunches = true;
+    this.settledState().reportsLaunches = true;
   }
 
   /** Recovers the rests of accepted offers, and corrects stated demand by the launches. */
   answer(frameworkId: string, role: string, answer: Answer, filters: Filters): void {
-    const state = this.currentState();
+    const state = this.settledState();
     const { agentId, rests } = answer;
     for (const { resources, planned } of rests) {
       recoverResources(
@@ -134,7 +135,7 @@ export class SteeringCalls {
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */
   noteLaunch(frameworkId: string, role: string, agentId: string): void {
-    const { scheduler, frameworks, agents } = this.currentState();
+    const { scheduler, frameworks, agents } = this.settledState();
     if (scheduler.cache === null || scheduler.cache.entries.size === 0) return;
 
     const client = frameworks.get(frameworkId)?.clients.get(role);
@@ -144,7 +145,7 @@ export class SteeringCalls {
 
   /** Calls `run` with `steer` directing its cycles. `open` is read only if the scheduler may have waiting requests. */
   steer<T>(open: Iterable<OpenOffers>, steer: Steer, run: () => T): T {
-    const state = this.currentState();
+    const state = this.settledState();
     const { scheduler } = state;
     const { cache, queues, changedClients } = scheduler;
     if ((cache?.classes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, open);
@@ -158,7 +159,7 @@ export class SteeringCalls {
 
   /** Returns the engine's decisions during `run`, for a replay. The slow, recording engine stays in use afterwards. */
   decisionsOf(run: () => void): Asked[] {
-    const state = this.currentState();
+    const state = this.settledState();
     const verdicts: Verdict[] = [];
     rebuildEngine(state, state.encoding.kinds, { engine: explainingEngine(verdicts), incremental: false });
 
@@ -168,12 +169,12 @@ export class SteeringCalls {
 
   /** An upper bound on agent numbers: all of them are smaller. */
   get agentNumbers(): number {
-    return this.currentState().agents.capacity;
+    return this.returns.state.agents.capacity;
   }
 
   /** Returns the existing agents whose numbers are from `start` to `start + count - 1`. */
   agentsFrom(start: number, count: number): AgentSet {
-    const { all } = this.currentState().agents;
+    const { all } = this.settledState().agents;
     this.named.clear();
     for (let index = start; index < start + count; index++) if (all.has(index)) this.named.add(index);
     return this.named;
@@ -183,7 +184,7 @@ export class SteeringCalls {
    * Returns the listed agents that exist and whose free resources pass `isEnough` (by default, more than leftovers).
    */
   usableAmong(ids: Iterable<string>, isEnough: (free: Resources) => boolean = isUsable): AgentSet {
-    const { agents, ledger } = this.currentState();
+    const { agents, ledger } = this.settledState();
     this.named.clear();
     for (const id of ids) {
       const index = agents.indexOf(id);
@@ -193,24 +194,24 @@ export class SteeringCalls {
   }
 
   gpuAgents(): AgentSet {
-    return this.withGpus.of(this.currentState());
+    return this.withGpus.of(this.settledState());
   }
 
   reservedFor(role: string): AgentSet[] {
-    return this.reserved.of(this.currentState(), role);
+    return this.reserved.of(this.settledState(), role);
   }
 
   partsToKeepUp(clients: readonly Client[], taken: ReadonlyMap<Client, number>): number[] {
-    return partsToKeepUp(this.currentState(), clients, taken);
+    return partsToKeepUp(this.settledState(), clients, taken);
   }
 
   withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {
-    withoutLeftovers(this.currentState(), open, visit);
+    withoutLeftovers(this.settledState(), open, visit);
   }
 
   /** Triggers a run for each of these agents that one of the `takers` may want. If `takers` is null, all count. */
   passOn(agentIds: readonly string[], takers: readonly Client[] | null): void {
-    const state = this.currentState();
+    const state = this.settledState();
     if (takers === null) {
       const indices = agentIds.map((id) => state.agents.indexOf(id));
       return triggerAgents(state, indices);
@@ -228,23 +229,23 @@ export class SteeringCalls {
 
   /** Returns when a filter that is added now expires. 0 means that no filter is needed. */
   filterDeadlineMs(filters: Filters): number {
-    return filterDeadlineMs(this.currentState(), filters);
+    return filterDeadlineMs(this.settledState(), filters);
   }
 
   /** When the first of a client's filters ends; Infinity without any. */
   firstFilterEndMs(client: Client): number {
-    return this.currentState().filters.firstDeadlineMs(client);
+    return this.settledState().filters.firstDeadlineMs(client);
   }
 
   /** Keeps these resources from being offered to the client until `deadlineMs`, or until `unskip`. */
   skip(client: Client, agentId: string, resources: Resources, deadlineMs: number): void {
-    const state = this.currentState();
+    const state = this.settledState();
     state.filters.add(client, agentOf(state, agentId), resources, deadlineMs, SKIP_GENERATION);
   }
 
   /** Ends the filters of `skip` on an agent: of one client, or of all. */
   unskip(agentId: string, client?: Client): void {
-    const { agents, filters } = this.currentState();
+    const { agents, filters } = this.settledState();
     const index = agents.indexOf(agentId);
     if (index >= 0) filters.dropGeneration({ index }, SKIP_GENERATION, client);
   }

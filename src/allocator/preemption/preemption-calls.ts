@@ -74,36 +74,34 @@ function allowedByAgent(record: QueuedRecord): (agentId: string) => number {
 }
 
 export class PreemptionCalls {
-  constructor(private readonly currentState: () => AllocatorState) {}
-
-  private get state(): AllocatorState {
-    return this.currentState();
-  }
+  constructor(private readonly settledState: () => AllocatorState) {}
 
   /** Returns the shortages that the last run has left, both of jobs and of frameworks that state demand. */
   shortages(): Shortage[] {
-    return allShortages(this.state);
+    return allShortages(this.settledState());
   }
 
   /** Returns the shortages of one client, in the tiers above `aboveTier`. */
   shortagesOf({ frameworkId, role }: ClientName, aboveTier?: number): Shortage[] {
-    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    return client === undefined ? [] : shortagesOf(this.state, client, aboveTier);
+    const state = this.settledState();
+    const client = state.frameworks.get(frameworkId)?.clients.get(role);
+    return client === undefined ? [] : shortagesOf(state, client, aboveTier);
   }
 
   /** Orders the tasks of shortages as a scheduler pass would. Jobs that were submitted after `byMs` are left out. */
   inOrder(shortages: readonly Shortage[], byMs: number): Portion[] {
-    return inOrder(this.state, shortages, byMs);
+    return inOrder(this.settledState(), shortages, byMs);
   }
 
   /** Returns the current state of a shortage from an earlier run, or null if none of its tasks still waits. */
   renewed(shortage: Shortage): Shortage | null {
-    return renewed(this.state, shortage);
+    return renewed(this.settledState(), shortage);
   }
 
   /** The requests of a shortage in their order. Jobs that were submitted after `byMs` are left out. */
   *requestsOf(shortage: Shortage, byMs = Infinity): Generator<WaitingRequest> {
-    for (const record of recordsOf(shortage, byMs)) yield waitingRequestOf(this.state, shortage.queue.client, record);
+    for (const record of recordsOf(shortage, byMs))
+      yield waitingRequestOf(this.settledState(), shortage.queue.client, record);
   }
 
   /** Counts the waiting tasks of a shortage, up to `most`. Jobs that were submitted after `byMs` are left out. */
@@ -117,7 +115,7 @@ export class PreemptionCalls {
   }
 
   limitBorrowers(shortages: readonly Shortage[], rights: RightsOfWork): void {
-    limitBorrowers(this.state, shortages, rights);
+    limitBorrowers(this.settledState(), shortages, rights);
   }
 
   /**
@@ -125,15 +123,16 @@ export class PreemptionCalls {
    * they do not take what these services need.
    */
   updatePlaces(): void {
-    if ([...this.state.scheduler.queues.changed].some(keepsPlace)) updateCache(this.state);
+    const state = this.settledState();
+    if ([...state.scheduler.queues.changed].some(keepsPlace)) updateCache(state);
   }
 
   searchKeyOf(shortage: Shortage): string {
-    return searchKeyOf(this.state, shortage);
+    return searchKeyOf(this.settledState(), shortage);
   }
 
   tasksStartingBy(shortage: Shortage, byMs: number): number {
-    return tasksStartingBy(this.state, shortage, byMs);
+    return tasksStartingBy(this.settledState(), shortage, byMs);
   }
 
   /** What the waiting tasks of each role need, also those of stated requests that wait for earlier ones. */
@@ -155,12 +154,13 @@ export class PreemptionCalls {
 
   /** Returns the part of `resources` that this many tasks of a request take. REQUIRES: the request has no layout. */
   partFor(name: ClientName, index: number, tasks: number, resources: Resources): Resources {
-    return partFor(this.state, requestAt(this.state, this.clientOf(name), index), tasks, resources);
+    const state = this.settledState();
+    return partFor(state, requestAt(state, this.clientOf(name), index), tasks, resources);
   }
 
   /** Lists the clients whose priority is not 0. The next run's offers to them are for tasks with that priority. */
   prioritized(): (ClientName & { readonly priority: number })[] {
-    const { roles, rerankedRoles } = this.state;
+    const { roles, rerankedRoles } = this.settledState();
     const found = [];
     for (const role of roles.values()) {
       if (!role.hasPriorities && !rerankedRoles.has(role)) continue;
@@ -173,23 +173,23 @@ export class PreemptionCalls {
 
   /** What the clients of each role hold, without the roles below it. */
   heldByRoles(): ReadonlyMap<string, Quantities> {
-    return heldByRoles(this.state);
+    return heldByRoles(this.settledState());
   }
 
   /** The quota consumption of the top-level roles; empty without quotas. */
   consumption(): ReadonlyMap<string, Quantities> {
-    return consumedByRoles(this.state);
+    return consumedByRoles(this.settledState());
   }
 
   quota(role: string): Quota {
-    return this.state.roleTree.quota(role);
+    return this.settledState().roleTree.quota(role);
   }
 
   /**
    * Returns a request's view of the agents. An agent is unsuitable if the client has declined enough for a task on it.
    */
   view(name: ClientName, index: number): RequestView {
-    const { state } = this;
+    const state = this.settledState();
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
     const taskClass = entryOf(state, request)?.taskClass;
@@ -223,12 +223,12 @@ export class PreemptionCalls {
   }
 
   available(agentId: string): Resources {
-    return this.state.agents.get(agentId)!.available.nonShared();
+    return this.settledState().agents.get(agentId)!.available.nonShared();
   }
 
   /** Returns an agent's free resources, minus those kept for restarting services that the shortage does not outrank. */
   availableTo({ queue }: { readonly queue: Pick<UserQueue, 'client' | 'tier'> }, agentId: string): Resources {
-    const { scheduler, agents } = this.state;
+    const { scheduler, agents } = this.settledState();
     const host = scheduler.cache?.hostOf.get(agents.indexOf(agentId));
     const places = host?.parts.filter(({ claim }) => claim.kind === 'place' && !outranks(queue, claim.owner)) ?? [];
     const available = this.available(agentId);
@@ -237,14 +237,14 @@ export class PreemptionCalls {
 
   /** Returns what the client would be offered after a preemption, without changing this allocator. */
   trial(name: ClientName, trial: Trial): TrialResult {
-    const { state } = this;
+    const state = this.settledState();
     const client = this.clientOf(name);
     return runTrial(state, client, trial, sizesOf(state, requestAt(state, client, trial.request)).needOn);
   }
 
   /** What a gang has gathered on the agent and holds back. */
   gatheredOn(agentId: string): Used[] {
-    const gang = this.state.gangs.gathering?.gang;
+    const gang = this.settledState().gangs.gathering?.gang;
     const piece = gang?.pieces.get(agentId);
     if (gang === undefined || piece === undefined) return [];
     return [{ frameworkId: gang.client.framework.id, role: gang.client.role.name, resources: piece.resources }];
@@ -253,19 +253,19 @@ export class PreemptionCalls {
   /** Frees what the client's gang has gathered. */
   returnGathered(name: ClientName): void {
     const { gang } = this.clientOf(name);
-    if (gang !== null) stopGang(this.state, gang);
+    if (gang !== null) stopGang(this.settledState(), gang);
   }
 
   /** Allocates available resources to a client. `recoverResources` frees them. */
   hold({ frameworkId, role }: ClientName, agentId: string, resources: Resources): void {
-    const { state } = this;
+    const state = this.settledState();
     const agent = state.agents.get(agentId)!;
     trackUsed(state, state.frameworks.get(frameworkId)!, agent, { frameworkId, role, resources });
   }
 
   /** Grants what a trial has offered, as a run would. REQUIRES: the resources are available. */
   grant(name: ClientName, index: number, result: TrialResult): Offer[] {
-    const { state } = this;
+    const state = this.settledState();
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
     const { identity, id, durationMs = Infinity } = request;
@@ -289,13 +289,14 @@ export class PreemptionCalls {
 
   /** The priority of the request for which the plan has made an offer; undefined if it is no longer stated. */
   plannedPriority({ frameworkId, role }: ClientName, { serial }: PlannedOffer): number | undefined {
-    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    const queued = client && this.state.scheduler.queues.byClient.get(client)?.bySerial.get(serial);
+    const state = this.settledState();
+    const client = state.frameworks.get(frameworkId)?.clients.get(role);
+    const queued = client && state.scheduler.queues.byClient.get(client)?.bySerial.get(serial);
     const request = queued ?? client?.demand?.find(({ identity }) => identity?.serial === serial);
     return request && (request.priority ?? 0);
   }
 
   private clientOf({ frameworkId, role }: ClientName): Client {
-    return this.state.frameworks.get(frameworkId)!.clients.get(role)!;
+    return this.settledState().frameworks.get(frameworkId)!.clients.get(role)!;
   }
 }

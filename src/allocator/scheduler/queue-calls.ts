@@ -20,11 +20,7 @@ import { positionsOf } from './views/positions.js';
 import { entryOf, type PlannedStartView, viewOf } from './views/view.js';
 
 export class QueueCalls {
-  constructor(private readonly currentState: () => AllocatorState) {}
-
-  private get state(): AllocatorState {
-    return this.currentState();
-  }
+  constructor(private readonly settledState: () => AllocatorState) {}
 
   has(name: ClientName): boolean {
     return this.find(name) !== undefined;
@@ -44,20 +40,21 @@ export class QueueCalls {
     fields: QueueFields,
     open: readonly OpenOffer[],
   ): boolean {
-    const isSame = putRequest(this.state, this.clientOf(name)!, request, fields, open);
-    if (request.count > 0 || this.state.scheduler.withheld.size > 0) triggerAll(this.state);
+    const state = this.settledState();
+    const isSame = putRequest(state, this.clientOf(name)!, request, fields, open);
+    if (request.count > 0 || state.scheduler.withheld.size > 0) triggerAll(state);
     return isSame;
   }
 
   /** The requests that a framework has made in a role. For a job queue, `id` narrows the result to one request. */
   demand(name: ClientName, id: string | undefined): StatedDemand {
-    return demandIn(this.state, this.clientOf(name)!, id);
+    return demandIn(this.settledState(), this.clientOf(name)!, id);
   }
 
   /** How many tasks a client wants to start, according to its job queue or stated demand. Null if it has neither. */
   wantedTasks(name: ClientName): number | null {
     const client = this.clientOf(name);
-    return client === undefined ? null : wantedTasksOf(this.state, client);
+    return client === undefined ? null : wantedTasksOf(this.settledState(), client);
   }
 
   /** The serial number of a request, which its offers carry in `planned.serial`. */
@@ -68,23 +65,25 @@ export class QueueCalls {
   remove(name: ClientName, id: string): void {
     const record = this.find(name)?.byId.get(id);
     if (record === undefined) return;
-    removeRecord(this.state, record);
-    if (this.state.scheduler.queues.waiting.has(record)) triggerAll(this.state);
+    const state = this.settledState();
+    removeRecord(state, record);
+    if (state.scheduler.queues.waiting.has(record)) triggerAll(state);
   }
 
   /** Sets the agents to avoid for all of a client's requests. `failing` maps each agent id to the reason. */
   setFailing(name: ClientName, failing: ReadonlyMap<string, string>): void {
-    const queue = queueOf(this.state, this.clientOf(name)!);
+    const state = this.settledState();
+    const queue = queueOf(state, this.clientOf(name)!);
     const isSame = failing.size === queue.failing.size && [...failing.keys()].every((id) => queue.failing.has(id));
     queue.failing = failing;
     if (isSame) return;
-    this.state.scheduler.outdate();
-    triggerAll(this.state);
+    state.scheduler.outdate();
+    triggerAll(state);
   }
 
   /** The reason why queued requests avoid this agent (see `setFailing`); null if no queue avoids it. */
   failureOf(agentId: string): string | null {
-    for (const { failing } of this.state.scheduler.queues.byClient.values()) {
+    for (const { failing } of this.settledState().scheduler.queues.byClient.values()) {
       if (failing.has(agentId)) return failing.get(agentId)!;
     }
     return null;
@@ -92,17 +91,18 @@ export class QueueCalls {
 
   /** Reset the condition of an agent when it is removed. */
   setCondition(agentId: string, condition: AgentCondition): void {
-    setCondition(this.state, agentId, condition);
+    setCondition(this.settledState(), agentId, condition);
   }
 
   /** Whether an agent is silent, and answering agents could run all that a framework has stated in this role. */
   canDoWithout(name: ClientName, agentId: string): boolean {
-    return canDoWithout(this.state, this.clientOf(name)!, agentId);
+    return canDoWithout(this.settledState(), this.clientOf(name)!, agentId);
   }
 
   /** Records the GPUs that an agent has reported. They are stored only if the agent has several GPU models. */
   setGpus(agentId: string, gpus: readonly Gpu[]): void {
-    const { scheduler, agents } = this.state;
+    const state = this.settledState();
+    const { scheduler, agents } = state;
     const index = agents.indexOf(agentId);
     const isMixed = gpus.some(({ model }) => model !== gpus[0]!.model);
     if (!isMixed && !scheduler.gpus.has(index)) return;
@@ -110,13 +110,13 @@ export class QueueCalls {
     if (isMixed) scheduler.gpus.set(index, gpus);
     else scheduler.gpus.delete(index);
     scheduler.touchAgent(index);
-    if (scheduler.queues.waiting.size > 0) triggerAll(this.state);
+    if (scheduler.queues.waiting.size > 0) triggerAll(state);
   }
 
   /** Records the end of a task. `taskId` is null if the task's resources should not be kept for a restart. */
   taskEnded(name: ClientName, taskName: string, agentId: string, taskId: string | null = null): void {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
-    if (record !== undefined) noteTaskEnd(this.state, record, agentId, taskId);
+    if (record !== undefined) noteTaskEnd(this.settledState(), record, agentId, taskId);
   }
 
   isTaskOfService(name: ClientName, taskName: string): boolean {
@@ -134,16 +134,16 @@ export class QueueCalls {
    * estimate. `isPromise` turns the estimate off, so that a request without a claim gives null.
    */
   plannedStart(name: ClientName, id: string, isPromise = false): PlannedStartView | null {
-    return viewOf(this.state, this.find(name)?.byId.get(id), isPromise);
+    return viewOf(this.settledState(), this.find(name)?.byId.get(id), isPromise);
   }
 
   hasPromises(): boolean {
-    return hasPromises(this.state);
+    return hasPromises(this.settledState());
   }
 
   /** The start times promised to waiting jobs. The master stores them, so that they still hold after a failover. */
   promises(): PromisedStart[] {
-    return promisesOf(this.state);
+    return promisesOf(this.settledState());
   }
 
   /**
@@ -151,14 +151,15 @@ export class QueueCalls {
    * start have `waitMs` to reregister.
    */
   recoverPromises(promises: readonly PromisedStart[], waitMs: number): void {
-    recoverPromises(this.state, promises, waitMs);
+    recoverPromises(this.settledState(), promises, waitMs);
   }
 
   /** Returns a function that looks up a request's current queue position, or Infinity if the request is not waiting. */
   positions(): (name: ClientName, id: string) => number {
-    const positions = positionsOf(this.state);
+    const state = this.settledState();
+    const positions = positionsOf(state);
     return (name, id) => {
-      const entry = entryOf(this.state, this.find(name)?.byId.get(id));
+      const entry = entryOf(state, this.find(name)?.byId.get(id));
       return (entry && positions.get(entry)) ?? Infinity;
     };
   }
@@ -166,7 +167,7 @@ export class QueueCalls {
   /** Explains why a request cannot start yet. Returns null if the request is not waiting. */
   explain(name: ClientName, id: string): QueueExplanation | null {
     const record = this.find(name)?.byId.get(id);
-    return record === undefined ? null : explainQueued(this.state, record);
+    return record === undefined ? null : explainQueued(this.settledState(), record);
   }
 
   /**
@@ -174,10 +175,11 @@ export class QueueCalls {
    * otherwise the reason. `among` restricts the check to these agent ids. Throws MeteError if the request is invalid.
    */
   compare(role: string, request: DemandRequest, maxPerAgent?: number, among?: Set<string>): UnmetRequest | null {
-    const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
+    const state = this.settledState();
+    const record = checkRequest('request', request, constraintCompiler(state.settings.offerConstraintLimits));
     const excludes: typeof record.excludes = (agent) =>
       among?.has(agent.id) === false || record.excludes?.(agent) === true;
-    return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
+    return compareRequest(state, role, { ...record, excludes }, maxPerAgent);
   }
 
   /**
@@ -185,21 +187,22 @@ export class QueueCalls {
    * exclusive use. Throws MeteError if the request is invalid.
    */
   compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutCapacity {
-    const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
-    return capacityForLayout(this.state, role, record, layout);
+    const state = this.settledState();
+    const record = checkRequest('request', request, constraintCompiler(state.settings.offerConstraintLimits));
+    return capacityForLayout(state, role, record, layout);
   }
 
   /** Throws MeteError (INTERNAL) if the records of the scheduler contradict each other. For tests and simulations. */
   checkInvariants(): void {
-    checkSchedulerInvariants(this.state);
+    checkSchedulerInvariants(this.settledState());
   }
 
   private clientOf({ frameworkId, role }: ClientName): Client | undefined {
-    return this.state.frameworks.get(frameworkId)?.clients.get(role);
+    return this.settledState().frameworks.get(frameworkId)?.clients.get(role);
   }
 
   private find(name: ClientName): Queue | undefined {
     const client = this.clientOf(name);
-    return client && this.state.scheduler.queues.byClient.get(client);
+    return client && this.settledState().scheduler.queues.byClient.get(client);
   }
 }

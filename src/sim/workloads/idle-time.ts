@@ -26,7 +26,7 @@ export function createSkippingCore(quietUntilMs: () => number): Core<MasterState
       if (timer !== null && isPingTimer(timer)) return;
 
       // A filter that expires together with a batch may have an effect only in the next one.
-      const hasExpiry = timer === ALLOCATION_TIMER && state.allocator.steering.nextExpiryMs <= event.at;
+      const hasExpiry = timer === ALLOCATION_TIMER && state.allocator.steering.nextExpiryMs() <= event.at;
       const from = effects.length;
       reduceMaster(state, event, effects);
 

@@ -34,9 +34,9 @@ function mixedCluster(engine: EngineFactory, seed: number): Cluster {
 
 /** So many new names need an engine with more kinds. */
 function rebuild(c: Cluster): void {
-  const before = c.allocator['state'].program;
+  const before = c.allocator['settledState']().program;
   c.agent('odd', Resources.fromScalars(Object.fromEntries([...'abcdefghijklmnop'].map((name) => [name, 1]))));
-  assert.notEqual(c.allocator['state'].program, before);
+  assert.notEqual(c.allocator['settledState']().program, before);
 }
 
 /** What happens between a run and its answers, by round. */

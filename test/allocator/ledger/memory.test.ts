@@ -48,7 +48,7 @@ class Churn {
   }
 
   memory(): { values: number; cells: number } {
-    this.cluster.allocator['state'].program.flush();
+    this.cluster.allocator['settledState']().program.flush();
     const [values, cells] = outputOf(this.engines.at(-1)!, [Op.READ_MEMORY]);
     return { values: values!, cells: cells! };
   }
