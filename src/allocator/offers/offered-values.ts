@@ -7,9 +7,10 @@ import { type ValueCodec, valueEnd } from '../program/value-codec.js';
 /** Up to this many values are unpacked immediately, which is faster than copying their packed form. */
 const FEW_VALUES = 8;
 
-/** An immutable copy of the packed values of one cycle. */
-interface PackedValues {
-  readonly numbers: Float64Array;
+/** The cycle that has made some values. */
+interface ValuesCycle {
+  /** An immutable copy of the packed values; null if they were unpacked immediately. */
+  readonly numbers: Float64Array | null;
   readonly codec: ValueCodec;
   /** The number of the cycle. Until the next cycle, the engine still has the same values. */
   readonly run: number;
@@ -17,15 +18,12 @@ interface PackedValues {
 
 /** The resources of one offer, or of several equal ones. */
 export class OfferedValue {
-  /** The last batch of returns that staged this value, and the value's position in that batch. */
-  stagedIn = 0;
-  stagedAt = 0;
-
   private constructor(
     private unpacked: Resources | null,
-    readonly packed: PackedValues | null,
+    /** Null for a value that the engine has not made. */
+    readonly cycle: ValuesCycle | null,
     readonly offset: number,
-    /** The value's number in its cycle (`GrantField.VALUE`). It is only meaningful for a packed value. */
+    /** The value's number in its cycle (`GrantField.VALUE`). */
     readonly number: number,
   ) {}
 
@@ -37,14 +35,15 @@ export class OfferedValue {
   static ofCycle({ codec, program }: EngineLedger, run: number, count: number): OfferedValue[] {
     const { grants, amounts } = program.engine;
     const offsets = offsetsOf(grants, count);
-    if (offsets.length <= FEW_VALUES) return offsets.map((offset) => OfferedValue.of(codec.unpack(amounts, offset)));
-
-    const packed = { numbers: amounts.slice(0, valueEnd(amounts, offsets.at(-1)!)), codec, run };
-    return offsets.map((offset, number) => new OfferedValue(null, packed, offset, number));
+    const isFew = offsets.length <= FEW_VALUES;
+    const cycle = { numbers: isFew ? null : amounts.slice(0, valueEnd(amounts, offsets.at(-1)!)), codec, run };
+    return offsets.map(
+      (offset, number) => new OfferedValue(isFew ? codec.unpack(amounts, offset) : null, cycle, offset, number),
+    );
   }
 
   get resources(): Resources {
-    return (this.unpacked ??= this.packed!.codec.unpack(this.packed!.numbers, this.offset));
+    return (this.unpacked ??= this.cycle!.codec.unpack(this.cycle!.numbers!, this.offset));
   }
 
   /** Whether the argument is the same object that the getter `resources` has returned. */
@@ -53,8 +52,8 @@ export class OfferedValue {
   }
 
   contains(resources: Resources): boolean {
-    const { packed, unpacked } = this;
-    return unpacked?.contains(resources) ?? packed!.codec.contains(packed!.numbers, this.offset, resources);
+    const { cycle, unpacked } = this;
+    return unpacked?.contains(resources) ?? cycle!.codec.contains(cycle!.numbers!, this.offset, resources);
   }
 }
 

@@ -17,7 +17,6 @@ import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
 import { filterDeadlineMs } from './allocated-resources.js';
-import type { Rows } from './offer-rows.js';
 import { OpenRows } from './open-rows.js';
 import type { OfferedValue } from './offered-values.js';
 import { ReturnedRows } from './returned-rows.js';
@@ -42,7 +41,7 @@ interface FollowUp {
 /** The numbers in the output of `Op.RELEASE` before the refusals. */
 const VERDICT_LENGTH = 2;
 
-/** Returns that cannot fail are released in parts of this size, whose memory stays in the cache. */
+/** Deferred returns are released in parts of this size, whose memory stays in the cache. */
 const PART_SIZE = 64;
 
 export class Returns {
@@ -50,8 +49,6 @@ export class Returns {
   readonly returnedRows = new ReturnedRows();
   /** The number of staged returns. */
   count = 0;
-  /** The serial number of the current batch. */
-  private serial = 0;
   private clients = new Int32Array(64);
   private agents = new Int32Array(64);
   private positions = new Int32Array(64);
@@ -88,24 +85,8 @@ export class Returns {
     this.finish();
   }
 
-  /** Releases whole rows. REQUIRES: `openRows.hasAll` is true for them. */
-  releaseOpen(rows: Rows, filters: Filters | null): void {
-    const { agents, clientNumbers, values, count } = this.openRows.offers;
-    const end = rows?.length ?? count;
-
-    for (let start = 0; start < end; start += PART_SIZE) {
-      this.begin(filters);
-      for (let at = start; at < end && at < start + PART_SIZE; at++) {
-        const row = rows === null ? at : rows[at]!;
-        this.addStaged(row, clientNumbers[row]!, agents[row]!, this.stageOffered(values[row]!), true);
-      }
-      this.finish();
-    }
-  }
-
   begin(filters: Filters | null): void {
     this.settle();
-    this.serial++;
     this.count = 0;
     this.valueCount = 0;
     this.lastValue = null;
@@ -179,17 +160,16 @@ export class Returns {
 
   /** As `stage` for the value of an offer, which need not be unpacked. REQUIRES: this allocator has offered it. */
   stageOffered(value: OfferedValue): number {
-    if (value.stagedIn === this.serial) return value.stagedAt;
-
     const { ledger, program, run } = this.state;
-    const { packed } = value;
-    value.stagedIn = this.serial;
-    if (packed?.codec !== ledger.codec) return (value.stagedAt = this.stage(value.resources));
+    const { cycle } = value;
+    if (cycle?.codec !== ledger.codec) return this.stage(value.resources);
 
-    if (packed.run === run) program.stageGranted(value.number);
-    else program.stageValue(packed.numbers, value.offset);
+    if (cycle.run === run) program.stageGranted(value.number);
+    else if (cycle.numbers !== null) program.stageValue(cycle.numbers, value.offset);
+    else return this.stage(value.resources);
+
     this.lastValue = null;
-    return (value.stagedAt = this.valueCount++);
+    return this.valueCount++;
   }
 
   /** Drops the batch. Returns why the returns that were added so far would be rejected, or null if they are valid. */

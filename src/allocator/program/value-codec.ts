@@ -2,28 +2,18 @@
  * Converts between `Resources` and the packed form that engines use: a length, then lots (engine/packed-lots.ts). A
  * codec never forgets or reuses a number, so it can unpack its engine's output at any later time.
  */
-import { mix32 } from '../../base/mix32.js';
 import { type Lot, makeLot, scalarLot } from '../../resources/lot.js';
 import { NO_RANGES } from '../../resources/ranges.js';
 import { Resources } from '../../resources/resources.js';
 import { NO_ITEMS, normalizeItems } from '../../resources/sets.js';
 import type { SharedValues } from '../agents/shared-values.js';
 import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
-import type { DescriptorNumbers, NumberedDescriptor } from './descriptor-numbers.js';
+import type { DescriptorNumbers } from './descriptor-numbers.js';
 import { Numbering } from './numbering.js';
-
-/** The number of slots in the cache of recently unpacked lots. */
-const RECENT_LOTS = 16_384;
 
 export class ValueCodec {
   private readonly items = new Numbering();
   private packed = new Float64Array(64);
-  /** The value that is now in `packed`. It is remembered because consecutive offers and agents are often equal. */
-  private packedValue: Resources | null = null;
-  /** The descriptor that the last value had at each position. The next value usually has the same. */
-  private readonly usual: NumberedDescriptor[] = [];
-  /** Caches unpacked lots by a hash of descriptor and amount. Most lots recur, so this saves garbage collection. */
-  private readonly recentLots = new Array<Lot | undefined>(RECENT_LOTS);
 
   constructor(
     readonly descriptors: DescriptorNumbers,
@@ -39,19 +29,14 @@ export class ValueCodec {
    * Packs a value into a shared buffer that is valid until the next call. Returns null if a resource name is unknown.
    */
   pack(resources: Resources): Float64Array | null {
-    if (resources === this.packedValue) return this.packed;
-    this.packedValue = null;
-
-    const { lots } = resources;
     let end = 1;
-    for (let at = 0; at < lots.length; at++) {
-      const entry = this.descriptorAt(at, lots[at]!);
+    for (const lot of resources.lots) {
+      const entry = this.descriptors.of(lot);
       if (entry === null) return null;
-      end = this.packLot(entry.number, lots[at]!, end);
+      end = this.packLot(entry.number, lot, end);
     }
 
     this.packed[0] = end - 1;
-    this.packedValue = resources;
     return this.packed;
   }
 
@@ -62,7 +47,7 @@ export class ValueCodec {
     for (let lot = at + 1; lot < end; lot = lotEnd(numbers, lot)) count++;
 
     const lots = new Array<Lot>(count);
-    for (let lot = at + 1, i = 0; lot < end; lot = lotEnd(numbers, lot)) lots[i++] = this.lotAt(numbers, lot);
+    for (let lot = at + 1, i = 0; lot < end; lot = lotEnd(numbers, lot)) lots[i++] = this.unpackLot(numbers, lot);
     return this.shared.of(Resources.ofNormal(lots));
   }
 
@@ -70,7 +55,6 @@ export class ValueCodec {
   contains(numbers: Float64Array, at: number, resources: Resources): boolean {
     const end = valueEnd(numbers, at);
     let own = at + 1;
-    this.packedValue = null;
 
     for (const lot of resources.lots) {
       while (own < end && !this.isSameResource(numbers[own]!, lot)) own = lotEnd(numbers, own);
@@ -85,15 +69,6 @@ export class ValueCodec {
   private isSameResource(number: number, lot: Lot): boolean {
     const { descriptor, sizeMilli } = this.descriptors.list[number]!;
     return descriptor.key === lot.descriptor.key && (descriptor.divisible || sizeMilli === lot.amountMilli);
-  }
-
-  private descriptorAt(position: number, lot: Lot): NumberedDescriptor | null {
-    const usual = this.usual[position];
-    if (usual?.descriptor === lot.descriptor && usual.sizeMilli === 0) return usual;
-
-    const entry = this.descriptors.of(lot);
-    if (entry !== null) this.usual[position] = entry;
-    return entry;
   }
 
   /** Writes a lot to `packed`, and returns its end. */
@@ -119,15 +94,6 @@ export class ValueCodec {
     const larger = new Float64Array(2 * length);
     larger.set(this.packed);
     this.packed = larger;
-  }
-
-  private lotAt(numbers: Float64Array, at: number): Lot {
-    const number = numbers[at]! | 0;
-    const slot = mix32(number ^ (numbers[at + 1]! << 4)) & (RECENT_LOTS - 1);
-    const recent = this.recentLots[slot];
-    if (recent !== undefined && isPacked(recent, this.descriptors.list[number]!, numbers, at)) return recent;
-
-    return (this.recentLots[slot] = this.unpackLot(numbers, at));
   }
 
   private unpackLot(numbers: Float64Array, lot: number): Lot {
@@ -158,19 +124,6 @@ export class ValueCodec {
     }
     return normalizeItems(items);
   }
-}
-
-/** Whether `lot` equals the packed lot at `numbers[at]`, whose descriptor is given. Always false for a set. */
-function isPacked(lot: Lot, { descriptor, sizeMilli }: NumberedDescriptor, numbers: Float64Array, at: number): boolean {
-  if (lot.descriptor !== descriptor) return false;
-
-  const { amountMilli, copies, ranges } = lot;
-  const amount = numbers[at + 1]!;
-  if (amount > 0) return sizeMilli === 0 ? amountMilli === amount : amountMilli === sizeMilli && copies === amount;
-  if (ranges.length !== -amount) return false;
-
-  for (let i = 0; i < ranges.length; i++) if (ranges[i] !== numbers[at + LOT_HEAD + i]) return false;
-  return true;
 }
 
 /** The position after the packed value that begins at `at`. */
