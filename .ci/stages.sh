@@ -195,7 +195,8 @@ other_node() {
   PATH="$folder/node_modules/$package/bin:$PATH"
   node --version
   node scripts/test.mjs test/allocator/native test/platform/transport test/platform/storage test/agent/executor \
-    test/framework test/jobs test/modules test/clients/cli test/containers/images test/e2e/jobs test/e2e/program
+    test/framework test/jobs test/modules test/clients/cli test/containers/images test/e2e/jobs test/e2e/program \
+    test/e2e/node-reference
 }
 
 stage_node_22() {

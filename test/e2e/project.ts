@@ -14,8 +14,8 @@ export interface Project {
   readonly cluster: Cluster;
   readonly directory: string;
   write(files: Readonly<Record<string, string>>): void;
-  /** Makes `mete` one of its packages. */
-  linkMete(): void;
+  /** Makes `mete` one of its packages. `folder`: a built checkout; default: this one. */
+  linkMete(folder?: string): void;
   /** Runs `mete ARGS…` in the project. */
   mete(...args: string[]): Promise<Ended>;
   /** Runs a program of the project. */
@@ -43,7 +43,7 @@ export async function openProject(setup: Setup = OPEN): Promise<Project> {
         writeFileSync(join(directory, name), text);
       }
     },
-    linkMete: () => symlinkSync(packageFolder(), join(directory, 'node_modules/mete')),
+    linkMete: (folder = packageFolder()) => symlinkSync(folder, join(directory, 'node_modules/mete')),
     mete: (...args) => ground.run(args, options),
     node: (file, ...args) => ground.run(args, { ...options, program: file }),
   };

@@ -64,6 +64,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'src/library/calls/leases/lease-worker.ts',
   ];
   programs.push('bench/against/run.ts', ...runners, 'test/e2e/popular-packages.ts');
+  programs.push('test/e2e/node-reference/real-packages.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');

@@ -20,6 +20,8 @@ export const OF_MASTER = {
     'framework/modules/shell/installed-packages',
     'framework/modules/shell/late-imports',
     'framework/modules/shell/named-files',
+    'framework/modules/shell/node-interop',
+    'framework/modules/shell/node-rules',
     'framework/modules/shell/package-files',
     'framework/modules/shell/package-folders',
     'framework/modules/shell/program-settings',

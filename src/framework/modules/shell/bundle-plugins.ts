@@ -13,8 +13,19 @@ import { isStrict, loadsIn, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
 import { latePackages, resolvesLate } from './late-imports.js';
 import { MODULE_AT } from './module-parents.js';
+import { ADAPTER, serveAdapters } from './node-interop.js';
+import { isUnexported } from './node-resolver.js';
+import type { NodeRules } from './node-rules.js';
 import { clearsCache, importsFiles, ownCode, withSharedNamespace } from './own-code.js';
-import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
+import {
+  folderOf,
+  globalFolderOf,
+  isCommonJs,
+  isNative,
+  needsItsFolder,
+  type Package,
+  packageOf,
+} from './package-folders.js';
 import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
 import { isOfMete } from './run-time-names.js';
 import { TYPESCRIPT, type TypeScriptConfigs } from './typescript-configs.js';
@@ -146,13 +157,14 @@ export function sourceFiles(packages: BundlePackages, configs: TypeScriptConfigs
   };
 }
 
+/** A symbol in `pluginData` marks the question of a plugin. */
 const RESOLVING = Symbol('resolving');
 /** The namespace of modules that only `require` a file of a package that travels. */
 const REQUIRED = 'required';
 
 /** Whether an input of a build is no file. */
 export function isGenerated(input: string): boolean {
-  return [REQUIRED, SENT_PLACE].some((namespace) => input.startsWith(`${namespace}:`));
+  return [REQUIRED, SENT_PLACE, ADAPTER].some((namespace) => input.startsWith(`${namespace}:`));
 }
 
 class ImportRules {
@@ -162,6 +174,7 @@ class ImportRules {
   constructor(
     private readonly set: PluginBuild,
     private readonly packages: BundlePackages,
+    private readonly node: NodeRules,
     /** What to do about a missing package; null: esbuild's error says enough. */
     private readonly hint: string | null,
   ) {
@@ -174,7 +187,8 @@ class ImportRules {
     const name = packageNameOf(path) ?? path;
     if (packages.adopted.has(name)) return { path, external: true };
 
-    const folder = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);
+    const installed = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);
+    const folder = installed === '' && kind === 'require-call' ? globalFolderOf(name) : installed;
     const byName = (): string => packages.noteImport({ name, folder }) + path.slice(name.length);
 
     if (!importer.startsWith(folder + sep)) packages.noteLinked({ name, folder });
@@ -193,7 +207,9 @@ class ImportRules {
       return { path: byName(), external: true };
     }
 
-    if (isNative(folder)) {
+    // Code that probes for a file which `exports` hides gets Node's error only from the package itself.
+    const isProbe = kind !== 'import-statement' && path !== name && isUnexported(path, importer);
+    if (isNative(folder) || (isProbe && (await this.resolve(given)) === '')) {
       packages.send({ name, folder });
       return { path: byName(), external: true };
     }
@@ -201,22 +217,21 @@ class ImportRules {
     if (!this.travelling.has(folder)) return null;
     const file = await this.resolve(given);
     if (!CODE.test(file)) return null;
-    return isCommonJs(file) ? this.fileOutside(name, folder, file) : { path: byName(), external: true };
+    return isCommonJs(file) ? this.fileOutside(given, { name, folder }, file) : { path: byName(), external: true };
   }
 
   /** A path may lead into a package, as that to the module of an exported function. */
   async ofPath(given: OnResolveArgs): Promise<OnResolveResult | null> {
     const file = await this.resolve(given);
     const owner = CODE.test(file) ? this.packages.ownerOf(file) : null;
-    return owner !== null && this.travelling.has(owner.folder)
-      ? this.fileOutside(owner.name, owner.folder, file)
-      : null;
+    return owner !== null && this.travelling.has(owner.folder) ? this.fileOutside(given, owner, file) : null;
   }
 
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
-  private fileOutside(name: string, folder: string, file: string): OnResolveResult {
+  private fileOutside(given: OnResolveArgs, { name, folder }: Package, file: string): OnResolveResult {
     const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
-    return isCommonJs(file) ? { path, namespace: REQUIRED, pluginData: file } : { path, external: true };
+    if (!isCommonJs(file)) return { path, external: true };
+    return this.node.importedScript(given, file) ?? { path, namespace: REQUIRED, pluginData: file };
   }
 
   /** The file of an import; '' if there is none. */
@@ -247,11 +262,11 @@ export function configPaths(configs: TypeScriptConfigs): Plugin {
 }
 
 /** Leaves packages out of a bundle. `hint`: what to do about a missing one. */
-export function importRules(packages: BundlePackages, hint: string | null): Plugin {
+export function importRules(packages: BundlePackages, node: NodeRules, hint: string | null): Plugin {
   return {
     name: 'packages',
     setup(set) {
-      const rules = new ImportRules(set, packages, hint);
+      const rules = new ImportRules(set, packages, node, hint);
 
       set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path, pluginData }) => {
         const parent = parentOf(packages, pluginData as string);
@@ -264,12 +279,15 @@ export function importRules(packages: BundlePackages, hint: string | null): Plug
       // Packages that are imported by a path on Windows begin with a drive letter.
       if (packages.travelling.size > 0) {
         set.onResolve({ filter: /^([./]|\w:)/ }, (given) =>
-          given.pluginData === RESOLVING ? null : rules.ofPath(given),
+          typeof given.pluginData === 'symbol' ? null : rules.ofPath(given),
         );
       }
       set.onResolve({ filter: /^(@[^/]+\/)?\w[^:]*$/ }, (given) => {
-        return given.pluginData === RESOLVING || isBuiltin(given.path) ? null : rules.ofPackage(given);
+        return typeof given.pluginData === 'symbol' || isBuiltin(given.path) ? null : rules.ofPackage(given);
       });
+
+      serveAdapters(set);
+      set.onResolve({ filter: /./ }, (given) => node.resolve(set, given));
     },
   };
 }

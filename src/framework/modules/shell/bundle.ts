@@ -32,8 +32,9 @@ import {
   sourceFiles,
 } from './bundle-plugins.js';
 import { DecoratorMetadata } from './decorator-metadata.js';
+import { NodeRules } from './node-rules.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
-import { exportConditions } from './program-settings.js';
+import { exportConditions, hasRunner } from './program-settings.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
 import { type LoadedSource, TypeScriptConfigs } from './typescript-configs.js';
@@ -122,7 +123,7 @@ export async function writeBundle(
   const ownFiles = ownFilesIn(ownFolder);
   packages.adopt(packagesBeside(path, ofPackages), ownFiles, listAfter<string>(PLACES_MARK, ofPlaces));
 
-  const bundling = { keepNames: !Object.hasOwn(BUILT_IN, module), plugins: [OWN_IMPORTS], packages, hint: null };
+  const bundling = { isOfUser: !Object.hasOwn(BUILT_IN, module), plugins: [OWN_IMPORTS], packages, hint: null };
   const bundle = await bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' }, bundling);
 
   for (const [name, folder] of new Map([...(bundle.onDemand?.folders ?? []), ...bundle.folders])) {
@@ -187,7 +188,7 @@ export function bundleText(
   const linked = linkedPackageAround(source.resolveDir ?? '.', dirname(process.argv[1] ?? '.'));
   if (linked !== null) packages.noteLinked(linked);
   if (source.sourcefile !== undefined) packages.runTimeNames.note(source.sourcefile, String(source.contents));
-  return bundleSource(name, source, { keepNames: true, plugins: [], packages, hint, loadedSource });
+  return bundleSource(name, source, { isOfUser: true, plugins: [], packages, hint, loadedSource });
 }
 
 const workers = new Map<string, Promise<Bundled>>();
@@ -196,19 +197,23 @@ const workers = new Map<string, Promise<Bundled>>();
 export function bundleWorker(name: string): Promise<Bundled> {
   const contents = `export { default } from ${JSON.stringify(modulePath(name))};`;
   const packages = new BundlePackages({ entry: modulePath(name), servesOnDemand: false });
-  const bundling = { keepNames: false, plugins: [], packages, hint: null };
+  const bundling = { isOfUser: false, plugins: [], packages, hint: null };
   const bundle = workers.get(name) ?? bundleSource(name, { contents, resolveDir: process.cwd() }, bundling);
   workers.set(name, bundle);
   return bundle;
 }
 
 interface Bundling {
-  /** Classes and functions keep their `name`. That slows down code which creates many functions. */
-  readonly keepNames: boolean;
+  /**
+   * As in Node, classes and functions keep their `name`, and neither `sideEffects` nor another annotation drops code.
+   * Keeping names slows down code which creates many functions.
+   */
+  readonly isOfUser: boolean;
   readonly plugins: readonly Plugin[];
   readonly packages: BundlePackages;
   /** What to do about a missing package. */
   readonly hint: string | null;
+  /** Absent for a module, which this process has not loaded. */
   readonly loadedSource?: LoadedSource;
 }
 
@@ -220,8 +225,9 @@ async function build(
   bundling: Bundling,
   configs: TypeScriptConfigs,
   metadata: DecoratorMetadata,
+  node: NodeRules,
 ): Promise<Built | null> {
-  const { keepNames, plugins, packages, hint } = bundling;
+  const { isOfUser, plugins, packages, hint } = bundling;
   const { sourcefile, contents } = stdin;
   if (sourcefile !== undefined) metadata.note(sourcefile, String(contents));
   const prepared = sourcefile === undefined ? contents : await preparedCode(packages, sourcefile, String(contents));
@@ -241,9 +247,15 @@ async function build(
     metafile: true,
     logLevel: 'silent',
     legalComments: 'none',
-    keepNames,
+    keepNames: isOfUser,
+    ignoreAnnotations: isOfUser,
     define: OWN_PLACE,
-    plugins: [...plugins, configPaths(configs), importRules(packages, hint), sourceFiles(packages, configs, metadata)],
+    plugins: [
+      ...plugins,
+      configPaths(configs),
+      importRules(packages, node, hint),
+      sourceFiles(packages, configs, metadata),
+    ],
     banner: { js: REQUIRE_FOR_CJS },
   });
 
@@ -259,7 +271,12 @@ async function build(
  * Only a build finds the packages that must travel, and whether modules must be shared. It is repeated if it has bundled
  * files of those packages, or has not shared the modules.
  */
-async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Built> {
+async function buildWithoutPackages(
+  name: string,
+  stdin: StdinOptions,
+  bundling: Bundling,
+  node: NodeRules,
+): Promise<Built> {
   const { packages } = bundling;
   const { travelling } = packages;
   const configs = new TypeScriptConfigs(bundling.loadedSource);
@@ -270,7 +287,7 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
     const before = travelling.size;
     const { importsFiles, clearsCache } = packages;
     try {
-      const built = await build(stdin, bundling, configs, metadata);
+      const built = await build(stdin, bundling, configs, metadata, node);
       await metadata.check(packages.external);
       packages.sendNamedAtRunTime();
       if (built === null || packages.importsFiles !== importsFiles || packages.clearsCache !== clearsCache) continue;
@@ -306,7 +323,11 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
 }
 
 async function bundleSource(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Bundled> {
-  const built = await buildWithoutPackages(name, stdin, bundling);
+  const { loadedSource } = bundling;
+  const isPlainNode = loadedSource !== undefined && !hasRunner();
+  const node = new NodeRules({ isPlainNode, ofRunner: isPlainNode ? undefined : loadedSource }, stdin.sourcefile);
+
+  const built = await buildWithoutPackages(name, stdin, bundling, node).finally(() => node.close());
   checkSize(name, built.code);
 
   // Threads keep what they have loaded by this hash, so it covers the packages, too.

@@ -3,7 +3,9 @@
  * code, and only where no variable hides it. So each candidate gets a number, and the replaced ones are real.
  */
 import { extname } from 'node:path';
+import { compileFunction } from 'node:vm';
 import type { Loader } from 'esbuild';
+import { orElse } from '../../../base/or-else.js';
 import { loadEsbuild } from './esbuild-package.js';
 
 export type Callee = 'require' | 'require.resolve' | 'import' | 'import.meta.resolve';
@@ -116,6 +118,11 @@ export async function assignedNames(path: string, text: string): Promise<string[
     if (names.has(local!)) names.add(exported!);
   }
   return [...names];
+}
+
+/** False for a text with the syntax of ES modules. */
+export function compilesAsScript(text: string): boolean {
+  return orElse(() => Boolean(compileFunction(text.replace(/^\uFEFF?#!/, '//'))), false);
 }
 
 export function isStrict(text: string): boolean {

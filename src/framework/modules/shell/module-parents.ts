@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import type { Metafile } from 'esbuild';
 import { plainCode } from './code-loads.js';
+import { ADAPTER } from './node-interop.js';
 
 const USES_PARENT = /\bmodule\??(?:\.parent\b|\[['"]parent['"]\])/;
 
@@ -40,17 +41,17 @@ export class ModuleParents {
     if (unknown.size === 0) return false;
 
     const seen = new Set([start]);
-    const visit = (name: string): void => {
+    const visit = (name: string, parent: string): void => {
       for (const { path } of inputs[name]?.imports ?? []) {
         if (seen.has(path)) continue;
 
         seen.add(path);
-        if (unknown.has(resolve(path))) this.parents.set(resolve(path), name === start ? this.entry : resolve(name));
-        visit(path);
+        if (unknown.has(resolve(path))) this.parents.set(resolve(path), parent);
+        visit(path, path.startsWith(`${ADAPTER}:`) ? parent : resolve(path));
       }
     };
     for (const path of unknown) this.parents.set(path, this.entry);
-    visit(start);
+    visit(start, this.entry);
     return true;
   }
 }

@@ -9,9 +9,8 @@
  * file in its first line, so lines keep their numbers.
  */
 import { pathToFileURL } from 'node:url';
-import { compileFunction } from 'node:vm';
 import { orElse } from '../../../base/or-else.js';
-import { assignedNames, type Callee, isStrict, type Load, loadsIn } from './code-loads.js';
+import { assignedNames, type Callee, compilesAsScript, isStrict, type Load, loadsIn } from './code-loads.js';
 import { withMarks } from './function-marks.js';
 import { matchesOf } from './named-files.js';
 import { isCommonJs } from './package-folders.js';
@@ -119,7 +118,7 @@ interface OwnCodeOptions {
 export async function ownCode(path: string, given: string, project: OwnCodeOptions): Promise<string> {
   const takesMatches = project.bundlesMatches;
   const source = given.replace(/^\uFEFF?#!/, '//');
-  const isScript = /\.c?js$/.test(path) && orElse(() => Boolean(compileFunction(source)) && isCommonJs(path), false);
+  const isScript = /\.c?js$/.test(path) && compilesAsScript(source) && orElse(() => isCommonJs(path), false);
   const isSloppy = isScript && !isStrict(source);
   const unmarked = { text: isSloppy ? source.replace(MODULE_REQUIRE, 'require') : source, registration: '' };
   const { text, registration } = isSloppy || !project.keepsTexts ? unmarked : withMarks(path, source);

@@ -1,8 +1,10 @@
 /** Finds installed npm packages as Node does, and says which of them a bundle would break. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import Module from 'node:module';
 import { dirname, join, resolve, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
+import type { Loader } from '../worker/node-loader.js';
 
 export interface Package {
   readonly name: string;
@@ -22,11 +24,12 @@ const NATIVE_TOOLS = /^(bindings|nan|node-addon-api|node-gyp-build.*|prebuild-in
 const PLATFORM_PACKAGE = /[-/](linux|darwin|win32)/;
 const IN_PACKAGE = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^.\\/][^\\/]*))[\\/]/;
 
-/** Code that knows its place, or loads a module whose name is not a literal. */
+/** Code that knows its place, loads a module whose name is not a literal, or gives `require` another name. */
 const PLACE_DEPENDENT = [
   /\b__(?:dir|file)name\b/,
   /\bimport\.meta\b(?!\??\.(?:env|hot|main)\b)/,
   /\bmodule\.(?:filename|paths?)\b/,
+  /[\w$] ?= ?require[;,]/,
   /\beval\(\s*['"]require['"]/,
   /(?<![\w$.])(?:require|import)\((?!\s*(?:(?:"[^"\n]*"|'[^'\n]*')\s*[,)]|\)))/,
 ];
@@ -59,6 +62,13 @@ export function folderOf(name: string, from: string): string {
   const folder = join(from, 'node_modules', name);
   if (existsSync(join(folder, 'package.json'))) return realpathSync(folder);
   return dirname(from) === from ? '' : folderOf(name, dirname(from));
+}
+
+/** The real folder in which `require` finds a package through NODE_PATH; '' if there is none. */
+export function globalFolderOf(name: string): string {
+  const folders = (Module as unknown as Loader).globalPaths.map((path) => resolve(path, name));
+  const folder = folders.find((one) => existsSync(join(one, 'package.json')));
+  return folder === undefined ? '' : realpathSync(folder);
 }
 
 /** The installed package that has a file; null for the user's own files, also those of linked packages. */
@@ -102,11 +112,15 @@ export function peerNamesOf(folder: string): string[] {
   return hasSome ? Object.keys(manifestOf(folder).peerDependencies ?? {}) : [];
 }
 
+/** Whether the nearest manifest says that .js is an ES module. */
+export function hasModuleType(path: string): boolean {
+  let folder = dirname(path);
+  while (!existsSync(join(folder, 'package.json')) && dirname(folder) !== folder) folder = dirname(folder);
+  return manifestOf(folder).type === 'module';
+}
+
 /** Whether `require` loads a file as CommonJS. Some packages have ES modules for bundlers in files that end in .js. */
 export function isCommonJs(path: string): boolean {
   if (!path.endsWith('.js')) return !path.endsWith('.mjs');
-
-  let folder = dirname(path);
-  while (!existsSync(join(folder, 'package.json')) && dirname(folder) !== folder) folder = dirname(folder);
-  return manifestOf(folder).type !== 'module' && !/^(?:import|export)[\s{*]/m.test(readFileSync(path, 'utf8'));
+  return !hasModuleType(path) && !/^(?:import|export)[\s{*]/m.test(readFileSync(path, 'utf8'));
 }

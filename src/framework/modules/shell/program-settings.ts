@@ -1,5 +1,6 @@
 /** The settings of this process on which the results of its code depend, and the variables that take them to agents. */
 import { readlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { orElse } from '../../../base/or-else.js';
 import { CALLER_ZONE_VARIABLE } from '../../../protocol/job-identity.js';
 
@@ -29,11 +30,21 @@ export function withZone(env: Variables | undefined, zone = currentZone()): Vari
   return zone === undefined ? { ...env } : { ...env, [CALLER_ZONE_VARIABLE]: zone };
 }
 
+function nodeFlags(): string[] {
+  const ofVariable = process.env['NODE_OPTIONS']?.match(/(?:"[^"]*"|[^\s"])+/g) ?? [];
+  return [...ofVariable.map((word) => word.replaceAll('"', '')), ...process.execArgv];
+}
+
+/** Whether tsx, Vitest, Jest or the like loads the code of this process. Jest's `require` knows no extensions. */
+export function hasRunner(): boolean {
+  const extensions = Object.keys(Reflect.get(createRequire(process.execPath), 'extensions'));
+  const hasLoader = nodeFlags().some((word) => /^--(?:experimental-)?loader|\b(?:tsx|swc-node)\b/.test(word));
+  return hasLoader || extensions.sort().join('') !== '.js.json.node' || '__vitest_worker__' in globalThis;
+}
+
 /** The values of `--conditions`. */
 function givenConditions(): string[] {
-  const ofVariable = process.env['NODE_OPTIONS']?.match(/(?:"[^"]*"|[^\s"])+/g) ?? [];
-  const words = [...ofVariable.map((word) => word.replaceAll('"', '')), ...process.execArgv];
-
+  const words = nodeFlags();
   const values = words.flatMap((word, i) =>
     ['--conditions', '-C'].includes(word) ? (words[i + 1] ?? []) : (/^--conditions=(.+)/.exec(word)?.[1] ?? []),
   );
@@ -47,6 +58,10 @@ const GIVEN_CONDITIONS = givenConditions();
 export function exportConditions(): string[] {
   const { require_module: requiresModules } = process.features as { readonly require_module?: boolean };
   return ['node-addons', ...(requiresModules === true ? ['module-sync'] : []), ...GIVEN_CONDITIONS];
+}
+
+export function conditionFlags(): string[] {
+  return GIVEN_CONDITIONS.map((name) => `--conditions=${name}`);
 }
 
 /** For a process in which Node itself loads packages or sent scripts. */

@@ -1,4 +1,4 @@
-/** The types of the parts of Node's module loader that worker threads hook into. */
+/** The types of the parts of Node's module loader that mete calls or hooks into. */
 import type Module from 'node:module';
 
 interface ImportContext {
@@ -22,6 +22,7 @@ export type ResolveHook = (request: string, context: ImportContext, next: Resolv
 export interface Loader {
   _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: ResolveOptions) => string;
   _nodeModulePaths(folder: string): string[];
+  readonly globalPaths: readonly string[];
   prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };
   register?(url: string): void;
   registerHooks?(hooks: { resolve: ResolveHook }): void;

@@ -8,7 +8,7 @@ import { dirname, join, sep } from 'node:path';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageFolder } from '../../../base/package-folder.js';
 import { type Bundled, bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
-import type { LoadedSource } from '../../../framework/modules/shell/typescript-configs.js';
+import { type LoadedSource, TYPESCRIPT } from '../../../framework/modules/shell/typescript-configs.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf, type Script, scriptsOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
@@ -49,11 +49,13 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
   return wrapped;
 }
 
-/** Reads the loaded TypeScript files at its first use, and only once: that walks the whole heap. */
+/** Reads the loaded TypeScript files at its first use, and only once: that walks the whole heap. Others are rarely needed. */
 function loadedSources(): LoadedSource {
   let scripts: readonly Script[] | undefined;
   return (path) => {
-    scripts ??= scriptsOf((file) => /\.[cm]?tsx?$/.test(file));
+    if (!TYPESCRIPT.test(path)) return scriptsOf((file) => file === path).at(-1)?.source;
+
+    scripts ??= scriptsOf((file) => TYPESCRIPT.test(file));
     return scripts.findLast(({ file }) => file === path)?.source;
   };
 }

@@ -1,0 +1,87 @@
+/** Cases that the generator lacks, above all code that fails under Node but has worked on agents. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Project } from '../project.js';
+import { assertEqual, compare, type Compared, openComparison } from './comparison.js';
+
+const COMPILED = `Object.defineProperty(exports, '__esModule', { value: true });
+  exports.default = Object.assign(function () { return 'default'; }, { only: 'only' });
+  exports.named = 'named';`;
+
+const FILES = {
+  'package.json': '{}',
+  'jsconfig.json': '{ "compilerOptions": { "paths": { "@/*": ["./lib/*"] } } }',
+  'lib/plain.js': "exports.id = 'plain';",
+  'lib/typed.ts': "export const id: string = 'typed';",
+  'lib/both.ts': "export const id: string = 'TypeScript';",
+  'lib/both.js': "exports.id = 'JavaScript';",
+  'lib/uses-both.ts': "export { id } from './both';",
+  'lib/data.json': '{ "id": "data" }',
+  'lib/marks.mjs': 'export const marks = []; export const mark = (name) => marks.push(name);',
+  'node_modules/compiled/package.json': '{}',
+  'node_modules/compiled/index.js': COMPILED,
+  'node_modules/placed/package.json': '{}',
+  'node_modules/placed/index.js': `${COMPILED} exports.folder = typeof __dirname;`,
+  'node_modules/bundlers/package.json': '{ "module": "esm.js" }',
+  'node_modules/bundlers/esm.js': "export const id = 'module';",
+  'node_modules/hidden/package.json': '{}',
+  'node_modules/hidden/index.js': "Object.assign(exports, { id: 'hidden' });",
+  'node_modules/bare.js': "exports.id = 'bare';",
+  'global/shared/tools.js': "exports.id = 'global';",
+};
+
+const EQUAL: Record<string, string> = {
+  'annotated.mjs': `import { mark, marks } from './lib/marks.mjs';
+    /* @__PURE__ */ mark('pure'); export const work = () => marks;`,
+  'without-manifest.cjs': "exports.work = () => [require('bare').id, require('shared/tools').id];",
+  'late-default.cjs': "exports.work = async () => Object.keys((await import('placed')).default);",
+};
+
+/** By file: its code, and the result of `work`. Under Node it fails, but it has worked on the agents of a release. */
+const ONLY_ON_AGENTS: Record<string, [code: string, result: unknown]> = {
+  'no-extension.mjs': ["export const work = async () => (await import('./lib/plain')).id;", 'plain'],
+  'typescript.cjs': [
+    "exports.work = () => [require('./lib/typed').id, require('./lib/typed.js').id];",
+    ['typed', 'typed'],
+  ],
+  'from-typescript.cjs': ["exports.work = () => require('./lib/uses-both.ts').id.toLowerCase();", 'typescript'],
+  'alias.mjs': ["export const work = async () => (await import('@/plain')).id;", 'plain'],
+  'module-field.mjs': ["export const work = async () => (await import('bundlers')).id;", 'module'],
+  'json.mjs': ["export const work = async () => (await import('./lib/data.json')).default.id;", 'data'],
+  'hidden-name.mjs': ["export const work = async () => (await import('hidden')).id.length;", 6],
+  'require.mjs': ["export const work = () => [require('compiled').named, typeof __dirname];", ['named', 'string']],
+  'calls-default.cjs': ["exports.work = async () => (await import('compiled')).default();", 'default'],
+  'binds-default.cjs': [
+    "exports.work = async () => { const { default: make } = await import('placed'); return make(); };",
+    'default',
+  ],
+};
+
+// Since Node 20.19, an ES module needs no `type`.
+if (Reflect.get(process.features, 'require_module') === true) {
+  EQUAL['default.js'] = "import all from 'compiled'; export const work = () => [all.named, all.default()];";
+  ONLY_ON_AGENTS['called.js'] = ["import make from 'compiled'; export const work = () => make();", 'default'];
+  ONLY_ON_AGENTS['member.js'] = ["import make from 'compiled'; export const work = () => make.only.length;", 4];
+}
+
+let project: Project;
+let all: Record<string, Compared>;
+
+before(async () => {
+  project = await openComparison();
+  project.linkMete(process.env['METE_RELEASE']);
+
+  const lenient = Object.fromEntries(Object.entries(ONLY_ON_AGENTS).map(([file, [code]]) => [file, code]));
+  project.write({ ...FILES, ...EQUAL, ...lenient });
+  all = await compare(project, Object.keys({ ...EQUAL, ...lenient }));
+});
+after(() => project.ground.close());
+
+for (const file of Object.keys(EQUAL)) test(`${file} runs as under Node`, () => assertEqual(all[file]!));
+
+for (const [file, [, value]] of Object.entries(ONLY_ON_AGENTS)) {
+  test(`${file} still works on an agent`, () => {
+    assert.ok('error' in all[file]!.node);
+    assert.deepEqual(all[file]!.agent, { value });
+  });
+}
