@@ -79,7 +79,12 @@ export function readOptions(table: OptionTable, given: Readonly<Record<string, u
     if (Object.hasOwn(table, name)) continue;
     const known = Object.keys(table).map(flagOf).join(', ');
     const hint = known === '' ? 'leave it out' : `use ${known}`;
-    throw refusal(name, given[name], 'unknown option of this module', hint);
+    throw refusal(
+      name,
+      given[name],
+      'unknown option of this module',
+      `${hint}; flags of mete run go before the module`,
+    );
   }
   const values: Record<string, OptionValue> = {};
   for (const [name, spec] of Object.entries(table)) {

@@ -109,7 +109,7 @@ test('a detached module passes what its tasks need on to its driver', async () =
   const placed = await jobOf('run', '--count', '1', '--constraint', 'rack=r1', '--gpus', '2', '--timeout', '1m', 'pi');
   assert.deepEqual(placed.args, ['--gpus=2', '--constraint=rack=r1', '--timeout=1mins', '--', '--user=ann']);
   const { err } = await mete('run', '--master', master, ...flags, 'pi', '--retries', '2');
-  assert.match(err, /--retries .*unknown option of this module/);
+  assert.match(err, /--retries .*unknown option of this module[^]*go\s+before\s+the\s+module/);
 });
 
 test('flags that only commands have are rejected for a module, with a hint', async () => {

@@ -26,7 +26,9 @@ const RESPONSE_TIMEOUT_MS = 2000;
 /** The symbol under which workers expose their garbage collector; see `offerCollector`. */
 const COLLECTOR = 'mete.collectGarbage';
 const USED = '(({heapUsed, arrayBuffers}) => heapUsed + arrayBuffers)(process.memoryUsage())';
-const LIVE = `(globalThis[Symbol.for('${COLLECTOR}')](), ${USED})`;
+const COLLECT = `globalThis[Symbol.for('${COLLECTOR}')]()`;
+/** V8 frees dead array buffers in the background after a collection. The second one waits for that. */
+const LIVE = `(${COLLECT}, ${COLLECT}, ${USED})`;
 
 /**
  * Called at the start of a worker thread. Exposes `gc` to the inspector. (HeapProfiler.collectGarbage would wait until

@@ -7,8 +7,10 @@ import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { orElse } from '../../../base/or-else.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
+import { changeTimeOf } from '../worker/real-or-copies.js';
 import {
   OWN_FOLDER,
   platformName,
@@ -40,6 +42,8 @@ export interface OnDemand {
   readonly folders: ReadonlyMap<string, string>;
   /** With the dependencies that have not travelled; null unless the index has all. Throws MeteError INVALID_ARGUMENT. */
   shipmentOf(wanted: Wanted): Shipment | null;
+  /** For each own file that has changed since it was sent, the time of that; else null. */
+  changeTimesOf(paths: readonly string[]): (number | null)[];
 }
 
 export interface PackageOptions {
@@ -68,6 +72,11 @@ function isLinked(folder: string): boolean {
 function ownEntryOf(path: string): TreeEntry {
   const { mode, size, mtimeMs } = statSync(path);
   return { kind: 'file', name: ownNameOf(path), path, mode: mode & 0o777, bytes: size, mtimeMs };
+}
+
+function hasChanged(path: string, sent: TreeEntry): boolean {
+  const now = orElse(() => statSync(path), null);
+  return now?.size !== sent.bytes || now.mtimeMs !== sent.mtimeMs;
 }
 
 export class BundlePackages {
@@ -269,7 +278,7 @@ export class BundlePackages {
     const files = [...packageFiles, ...ownFiles];
 
     const ownPaths = ownFiles.map(({ name }) => name.slice(OWN_FOLDER.length));
-    const onDemand = this.onDemand(layout, sent, ownPaths);
+    const onDemand = this.onDemand(layout, sent, ownFiles);
     const facts = JSON.stringify([installed, files, onDemand?.index, [...this.offered]]);
     const packages: SentPackages = {
       imports: imports.map(([alias]) => alias),
@@ -289,8 +298,14 @@ export class BundlePackages {
   }
 
   /** `sent`: the places of the packages that travel at once. */
-  private onDemand(layout: PackageLayout, sent: ReadonlySet<string>, ownFiles: string[]): OnDemand | undefined {
+  private onDemand(
+    layout: PackageLayout,
+    sent: ReadonlySet<string>,
+    entries: readonly TreeEntry[],
+  ): OnDemand | undefined {
     const { offered, namedFiles } = this;
+    const own = new Map(entries.map((entry) => [entry.name.slice(OWN_FOLDER.length), entry]));
+    const ownFiles = [...own.keys()];
     const late = new Map([...namedFiles.lateFiles].sort().map((path) => [portableOf(path), path]));
     if (offered.size + ownFiles.length + late.size === 0) return undefined;
 
@@ -313,7 +328,9 @@ export class BundlePackages {
       const { files, installed } = layout.shipmentOf(places.filter((path) => !sent.has(path)));
       return { files: [...files, ...paths.map((path) => ownEntryOf(late.get(path)!))], installed };
     };
-    return { index, folders: offered, shipmentOf };
+    const changeTimesOf = (paths: readonly string[]): (number | null)[] =>
+      paths.map((path) => (own.has(path) && hasChanged(path, own.get(path)!) ? changeTimeOf(path) : null));
+    return { index, folders: offered, shipmentOf, changeTimesOf };
   }
 
   dependenciesOf(folder: string): Map<string, string> {

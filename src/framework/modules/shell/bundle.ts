@@ -18,6 +18,7 @@ import { generatedEntry, type TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { linkPackage } from '../worker/load-code.js';
 import { useOriginalTexts } from '../worker/original-texts.js';
+import { differingFiles } from '../worker/real-or-copies.js';
 import { HOOKS_FILE, INDEX_FILE, OWN_FOLDER } from '../worker/sent-code.js';
 import { useSentPlaces } from '../worker/sent-places.js';
 import { useHooks } from '../worker/use-hooks.js';
@@ -139,7 +140,9 @@ export async function writeBundle(
 
 /** A driver runs parts of its module itself, so it needs the places and hooks of an executor. */
 async function prepareDriver(sandbox: string, file: string, { packages, onDemand, code }: Bundled): Promise<void> {
-  const places = useSentPlaces(sandbox, join(sandbox, OWN_FOLDER), packages, { isDriver: true });
+  const ownFolder = join(sandbox, OWN_FOLDER);
+  const usesCopies = differingFiles(ownFolder, packages.ownFiles).length > 0;
+  const places = useSentPlaces(sandbox, ownFolder, packages, { usesCopies, isDriver: true });
   if (onDemand === undefined || packages.ownFiles.length === 0) return;
 
   const root = dirname(file);

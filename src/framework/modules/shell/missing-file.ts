@@ -1,13 +1,22 @@
 /** Says how code gets a file that it lacks on its agent. */
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve, sep } from 'node:path';
 import { types } from 'node:util';
+import { orElse } from '../../../base/or-else.js';
 import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
+import type { MissingEnvFile } from '../worker/env-watch.js';
 import { OWN_FOLDER } from '../worker/sent-code.js';
 import type { SentFiles } from './sent-files.js';
 
 const SANDBOX = /^(?:.*\/executors\/[^/]+\/runs\/[^/]+|\/proc\/self\/cwd)\//;
 const MISSING_MODULE = /^Cannot find module '([./][^']*)'/;
+
+/** How shells, programs and native libraries say that a path does not exist. */
+const LACKS_PATH =
+  /no such file|can't cd|file is missing|does not exist|(?:cannot|can't|could not|unable to) (?:open|find|resolve|access)/i;
+const VARIABLE = /^\s*(?:export\s+)?([\w.-]+)\s*=/gm;
+
+const reportedEnvFiles = new Set<string>();
 
 export interface FileOption {
   /** As an error names it. */
@@ -21,15 +30,26 @@ function originalOf(path: string, origin: string): string {
   return original ?? (SANDBOX.test(path) ? join(origin, path.replace(SANDBOX, '')) : resolve(path));
 }
 
+/** Programs and native code name a missing path only in their text. It counts if the project has it here. */
+function pathInText(message: string): string | undefined {
+  const project = [process.cwd(), dirname(process.argv[1] ?? '.')].map((folder) => join(folder, sep));
+  const isOfProject = (path: string): boolean => project.some((folder) => (path + sep).startsWith(folder));
+
+  const lines = message.split('\n').filter((line) => LACKS_PATH.test(line));
+  const paths = lines.flatMap((line) => line.match(/(?<![\w.])\/[^\s'"`:]*[^\s'"`:.,;)]/g) ?? []);
+  return paths.find((one) => isOfProject(one) && existsSync(one));
+}
+
 /** Null if the error is about no such file. A file that this machine lacks, too, gives the same error here. */
 function fileHintOf(error: unknown, { name, sent }: FileOption): string | null {
   if (!types.isNativeError(error)) return null;
 
   const { code, message, path: opened } = error as NodeJS.ErrnoException;
   const isModule = code === 'MODULE_NOT_FOUND' || code === 'ERR_MODULE_NOT_FOUND';
-  if (!isModule && (code !== 'ENOENT' || typeof opened !== 'string')) return null;
+  const ofFile = code === 'ENOENT' && typeof opened === 'string' ? opened : pathInText(String(message));
+  const path = isModule ? MISSING_MODULE.exec(message)?.[1] : ofFile;
+  if (!isModule && path === undefined) return null;
 
-  const path = isModule ? MISSING_MODULE.exec(message)?.[1] : opened;
   const original = path === undefined ? '' : originalOf(path, sent?.directory ?? process.cwd());
   const candidates = isModule ? ['', '.js', '.json'].map((extension) => original + extension) : [original];
 
@@ -39,6 +59,19 @@ function fileHintOf(error: unknown, { name, sent }: FileOption): string | null {
 
   const hint = `if this is one of your files, send it with ${name}, also if .meteignore names it`;
   return isModule || existsSync(original) ? hint : null;
+}
+
+/** Warns once for each file that this machine has, unless the thread has all its variables. */
+export function reportEnvFile(missing: MissingEnvFile, fix: string, warn: (text: string) => void): void {
+  const candidates = [originalOf(missing.path, process.cwd()), resolve(missing.fromWorkingDirectory)];
+  const path = candidates.find((one) => existsSync(one));
+  if (path === undefined || reportedEnvFiles.has(path)) return;
+
+  const text = orElse(() => readFileSync(path, 'utf8'), '');
+  if ([...text.matchAll(VARIABLE)].every(([, name]) => missing.variables.includes(name!))) return;
+
+  reportedEnvFiles.add(path);
+  warn(`code on an agent looks for ${path}, which is not sent, because it may hold credentials; ${fix}`);
 }
 
 /** Adds the hint to the first line of a text about an error. */

@@ -44,7 +44,9 @@ export class ImportResolver {
 
   fileOf(request: string, importer: string): Promise<string> {
     this.latest = this.latest.then(() => this.ask(request, importer));
-    return this.latest;
+
+    // A program may forbid threads. The rejection then skips all later questions.
+    return this.latest.catch(() => '');
   }
 
   close(): void {

@@ -5,11 +5,11 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { resolve } from 'node:path';
-import type { OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
+import type { ImportKind, OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
 import { compilesAsScript } from './code-loads.js';
 import { ADAPTER, adapterOf, expectsBabelDefault } from './node-interop.js';
 import { ImportResolver, requiredFile } from './node-resolver.js';
-import { hasModuleType, isCommonJs } from './package-folders.js';
+import { hasModuleType, isCommonJs, packageOf } from './package-folders.js';
 import type { LoadedSource } from './typescript-configs.js';
 
 const JAVASCRIPT = /\.[cm]?js$/;
@@ -23,6 +23,10 @@ export interface Program {
   readonly isPlainNode: boolean;
   /** Absent without a runner. */
   readonly ofRunner?: LoadedSource | undefined;
+}
+
+function isImport(kind: ImportKind): boolean {
+  return kind === 'import-statement' || kind === 'dynamic-import';
 }
 
 function cached<T>(cache: Map<string, T>, key: string, find: () => T): T {
@@ -69,7 +73,7 @@ export class NodeRules {
 
   /** The adapter for an import of a file; null if it needs none. */
   importedScript({ path, kind, importer }: OnResolveArgs, file: string): OnResolveResult | null {
-    if (kind === 'require-call' || !JAVASCRIPT.test(importer) || !this.needsAdapters(importer)) return null;
+    if (!isImport(kind) || !JAVASCRIPT.test(importer) || !this.needsAdapters(importer)) return null;
     if (!/\.c?js$/.test(file) || !existsSync(file) || !this.isScript(file)) return null;
 
     return expectsBabelDefault(importer, path, file) ? null : adapterOf(realpathSync(file), 'importedScript');
@@ -99,20 +103,21 @@ export class NodeRules {
   /** Node's file; '' if esbuild's is right. */
   private async replacementOf(set: PluginBuild, given: OnResolveArgs): Promise<string> {
     const { path, kind, importer } = given;
-    const isImport = kind === 'import-statement' || kind === 'dynamic-import';
+    const imports = isImport(kind);
     // Both take the path of an import literally, if its file exists.
-    if (isImport ? !/^[\w@#][^:]*$/.test(path) : kind !== 'require-call') return '';
+    if (imports ? !/^[\w@#][^:]*$/.test(path) : kind !== 'require-call') return '';
 
     const { ofRunner } = this.program;
     const required = requiredFile(path, importer);
-    const bundled = isImport || ofRunner !== undefined ? await this.ofBundler(set, given) : '';
-    const file = isImport && bundled !== required ? await this.imports.fileOf(path, importer) : required;
-    if (!BUNDLED.test(file) || (isImport && file === bundled)) return '';
+    const mayBeAlias = ofRunner !== undefined && !path.startsWith('.') && packageOf(importer) === null;
+    const bundled = imports || mayBeAlias ? await this.ofBundler(set, given) : '';
+    const file = imports && bundled !== required ? await this.imports.fileOf(path, importer) : required;
+    if (!BUNDLED.test(file) || (imports && file === bundled)) return '';
 
     // A runner may follow `paths` in JavaScript, too.
-    if (bundled !== '' && file !== bundled && ofRunner?.(bundled) !== undefined) return '';
+    if (mayBeAlias && file !== bundled && ofRunner(bundled) !== undefined) return '';
 
-    if (isImport) this.replaced.add(file);
+    if (imports) this.replaced.add(file);
     return realpathSync(file);
   }
 

@@ -1,8 +1,9 @@
 /** The files of the packages that travel with a bundle. */
-import { readFileSync, realpathSync } from 'node:fs';
+import { closeSync, openSync, readSync, realpathSync } from 'node:fs';
 import { relative, sep } from 'node:path';
 import { errorMessage, invalid } from '../../../base/errors.js';
 import { nameOf, pathOf } from '../../../base/file-names.js';
+import { MIB } from '../../../base/size.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { PACKAGES_FOLDER } from '../worker/sent-code.js';
@@ -14,7 +15,24 @@ const SECRET =
 /** Code, and the templates and defaults that projects commit. */
 const PUBLIC_ENV = /^\.env\.(?:[cm]?[jt]s|(?:.+\.)?(?:defaults?|dist|example|sample|schema|template))$/;
 
+/** The start of a key in PEM, OpenSSH or PGP form, also within a string of JSON or YAML; and that of PuTTY. */
+const PRIVATE_KEY =
+  /-----BEGIN [A-Z\d ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\+[rn])*[A-Za-z\d+/][\w+/-]{3}|^PuTTY-User-Key-File-\d/;
+/** A package would not run without its code, which a bundle has, too. */
+const CODE = /\.(?:[cm]?[jt]sx?|wasm|node)$/;
+const SEARCHED_BYTES = MIB;
+
 const reported = new Set<string>();
+
+function startOf(path: string): string {
+  const bytes = Buffer.allocUnsafe(SEARCHED_BYTES);
+  const file = openSync(pathOf(path), 'r');
+  try {
+    return bytes.toString('latin1', 0, readSync(file, bytes));
+  } finally {
+    closeSync(file);
+  }
+}
 
 /** Of a file in a linked package, which is a folder of the user's project. A link counts as its target, too. */
 function isSecret(folder: string, path: string): boolean {
@@ -23,7 +41,10 @@ function isSecret(folder: string, path: string): boolean {
   const names = [path, target].flatMap((one) => relative(folder, one).split(sep));
   if (names.some((name) => SECRET.test(name) && !PUBLIC_ENV.test(name))) return true;
 
-  return /\.(?:pem|key)$/.test(path) && readFileSync(pathOf(path), 'latin1').includes('PRIVATE KEY-----');
+  if (CODE.test(path)) return false;
+
+  const start = startOf(path);
+  return PRIVATE_KEY.test(start) || (/\.(?:pem|key)$/.test(path) && start.includes('PRIVATE KEY-----'));
 }
 
 /** Loaders such as dotenv ignore a missing file, so its absence would change results without a word. */

@@ -316,6 +316,8 @@ function failureDescriber(
     const { thrown, input = -1 } = links.takeFailure(taskId) ?? {};
     const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
     const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];
-    return [withFileHint(mapStack(message), thrown, { name: '--file', sent }), ...details].join('\n  ');
+    return [withFileHint(mapStack(message), thrown, { name: '--file before the module', sent }), ...details].join(
+      '\n  ',
+    );
   };
 }

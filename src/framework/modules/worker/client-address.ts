@@ -10,6 +10,8 @@ export interface ClientAddress {
 }
 
 const CONNECT_MS = 10_000;
+/** For `responseMs`: a paused client responds when it goes on. */
+export const NO_TIMEOUT = 0;
 
 async function open({ url, ca }: ClientAddress, options: RequestOptions): Promise<ClientRequest> {
   const request = ca === undefined ? httpRequest : (await import('node:https')).request;

@@ -13,14 +13,12 @@ import {
 import { dirname, join } from 'node:path';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { type ByteSource, tarEntries } from '../../../containers/archive/tar-entries.js';
-import { type ClientAddress, connectTo } from './client-address.js';
+import { type ClientAddress, connectTo, NO_TIMEOUT } from './client-address.js';
 import { writeFrames } from './frames.js';
 import { installationsOf, useInstallations } from './load-code.js';
-import { FAILURE_ENTRY, INSTALLED_ENTRY, OWN_FOLDER, type SentPackages, type Wanted } from './sent-code.js';
+import { FAILURE_ENTRY, INSTALLED_ENTRY, OWN_FOLDER, Question, type SentPackages, type Wanted } from './sent-code.js';
 
 const TOP_PLACE = /^node_modules\/(?:@[^/]+\/)?[^/]+/;
-/** A paused client responds when it goes on. */
-const NO_TIMEOUT = 0;
 
 /** Returns the names of the files. */
 async function unpack(archive: ByteSource, folder: string): Promise<string[]> {
@@ -56,7 +54,7 @@ export async function fetchInto(root: string, address: ClientAddress, wanted: Wa
   const folder = mkdtempSync(join(root, 'fetch-'));
 
   try {
-    writeFrames(socket, [[0, 0, Buffer.from(JSON.stringify(wanted))]]);
+    writeFrames(socket, [[Question.WANTED, 0, Buffer.from(JSON.stringify(wanted))]]);
     const names = await unpack(socket, folder);
     if (names.at(-1) === FAILURE_ENTRY) throw new Error(readFileSync(join(folder, FAILURE_ENTRY), 'utf8'));
     if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read it');

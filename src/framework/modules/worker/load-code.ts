@@ -8,7 +8,9 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import type { ClientAddress } from './client-address.js';
+import { watchEnvFiles } from './env-watch.js';
 import { useOriginalTexts } from './original-texts.js';
+import { needsCopies } from './real-or-copies.js';
 import { withRealPaths } from './real-paths.js';
 import {
   type InstalledPackage,
@@ -110,13 +112,18 @@ export async function loadCode(
 ): Promise<unknown> {
   const sandbox = currentSandbox();
   const root = join(sandbox, PACKAGES_FOLDER);
+  const usesCopies = await needsCopies(root, packages.ownFiles, address);
   const folder = withRealPaths(() => placePackages(sandbox, packages));
-  const places = withRealPaths(() => useSentPlaces(sandbox, join(root, OWN_FOLDER), packages, { warn }));
+  const places = withRealPaths(() => useSentPlaces(sandbox, join(root, OWN_FOLDER), packages, { usesCopies, warn }));
   useOriginalTexts();
 
   const file = join(folder, `${sha256}.mjs`);
   writeFileSync(file, bytes!);
-  if (address !== undefined) useHooks({ ...places, root, address }, file, Buffer.from(bytes!).toString());
+
+  const code = Buffer.from(bytes!).toString();
+  if (address !== undefined) useHooks({ ...places, root, address }, file, code);
+  if (packages.key !== '' || /['"`/]\.env\b|loadEnvFile/.test(code)) watchEnvFiles();
+
   try {
     return ((await import(pathToFileURL(file).href)) as { default: unknown }).default;
   } finally {

@@ -8,6 +8,7 @@ import { MeteError } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
 import type { AnyModule, RunContext } from '../../../modules/definition.js';
 import { type ClientAddress, connectTo } from './client-address.js';
+import { onMissingEnvFile } from './env-watch.js';
 import { frameReader, type SentFrame, writeFrames } from './frames.js';
 import { loadCode } from './load-code.js';
 import { type RunFailure, RunnerFrame, type RunnerPart, type RunnerPiece } from './module-wire.js';
@@ -107,6 +108,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   const startMs = performance.now();
   const channel = await channelTo(piece);
   let input: number | undefined;
+  onMissingEnvFile((missing) => channel.send([RunnerFrame.MISSING_ENV, 0, encodeValue(missing, 'file')]));
 
   try {
     const module = await loadModule(piece);

@@ -5,7 +5,7 @@ export const TEXT_MARK = 'mete-text:';
 
 const MARK = new RegExp(String.raw`"${TEXT_MARK}(\w+):(\d+):(\d+)";`, 'g');
 /** Functions without a mark, such as those of packages, may call the helper by which the bundler keeps names. */
-const NAME_CALL = /(?<=@__PURE__ \*\/ |^ +)__name\d*\(/gm;
+const NAME_CALL = /(?<=[ ([])(?<!function )__name\d*\(/g;
 const NAME_HELPER = '((named, value) => Object.defineProperty(named, "name", { value, configurable: true }))(';
 
 /** By key, the outermost functions in base64. Bundles add them. */

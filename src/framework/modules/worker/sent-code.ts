@@ -80,6 +80,14 @@ export interface SentIndex {
   readonly ofPrograms: readonly string[];
 }
 
+/** The type of the one frame that a thread sends to the package server. */
+export const Question = {
+  /** A `Wanted`. The response is an archive. */
+  WANTED: 0,
+  /** Paths of own files. The response is one frame with their `OnDemand.changeTimesOf`. */
+  CHANGE_TIMES: 1,
+} as const;
+
 /** What a thread asks the client for: packages by name, and `SentIndex.lateFiles`. */
 export interface Wanted {
   readonly names: readonly string[];
@@ -89,7 +97,7 @@ export interface Wanted {
 /** The places of an executor or driver. */
 export interface HookPlaces {
   readonly ownFolder: string;
-  /** False: the agent has equal own files at the same paths. */
+  /** False: the agent has the own files at the same paths (real-or-copies.ts). */
   readonly usesCopies: boolean;
   readonly workingDirectory: string;
   /** The folders of the agent that stand for one of the client, from the innermost. */

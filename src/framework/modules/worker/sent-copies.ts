@@ -2,17 +2,18 @@
  * Which file of the sandbox stands for a path that code uses. Modules keep their paths, so nothing that is sent changes a
  * value. Only the use of a path leads to a copy:
  *
- * - One of the user's own files leads to its sent copy, unless the agent has equal files at the same paths.
+ * - The user's own files lead to their sent copies (own-copies.ts), unless the agent has them at the same paths.
  * - A package in a `node_modules` of the project leads to the sent package, which is fetched if necessary.
  */
-import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import type { OnDemand } from './on-demand.js';
+import { OwnCopies } from './own-copies.js';
 import { withRealPaths } from './real-paths.js';
 
-/** `test` needs only the existence of a path. `load` may leave out the extension. */
-export type Use = 'test' | 'list' | 'read' | 'load';
+/** `test` needs only the existence of a path. `load` may leave out the extension. `tree` is a recursive `mkdir`. */
+export type Use = 'test' | 'list' | 'read' | 'load' | 'write' | 'tree';
 
 const ENDINGS = ['', '.js', '.json', '.node', '/index.js', '/index.json', '/index.node'];
 /** The group is a package, or a scope alone. */
@@ -31,7 +32,8 @@ function folderAt(path: string): string {
 }
 
 export class SentCopies {
-  private readonly ownFiles: ReadonlySet<string>;
+  /** Null: the own files are the real ones. */
+  readonly own: OwnCopies | null;
   private readonly lateFiles: ReadonlySet<string>;
   /** By path, the late files that this thread has loaded. */
   private readonly loaded = new Map<string, string>();
@@ -40,28 +42,34 @@ export class SentCopies {
 
   constructor(private readonly demand: OnDemand) {
     const { settings, index } = demand;
-    this.ownFiles = new Set(settings.usesCopies ? index.ownFiles : []);
+    this.own = settings.usesCopies ? new OwnCopies(settings.ownFolder, new Set(index.ownFiles)) : null;
     this.lateFiles = new Set(index.lateFiles);
     this.listing = join(settings.root, LISTING_FOLDER);
   }
 
   /** False if `find` returns the path as it is, which may be relative. Most paths need only this check. */
   mayLead(path: string, use: Use): boolean {
-    return use === 'list' || use === 'load' || this.ownFiles.size > 0 || path.includes('node_modules');
+    return use === 'list' || use === 'load' || this.own !== null || path.includes('node_modules');
   }
 
   /** `path` is absolute. Throws Error if a fetch fails. */
   find(path: string, use: Use): string {
-    return withRealPaths(() => this.ownCopy(path, use) ?? this.inPackages(path, use) ?? path);
+    return withRealPaths(() => this.copyOf(path, use) ?? path);
   }
 
-  private ownCopy(path: string, use: Use): string | null {
-    const { ownFolder } = this.demand.settings;
-    if (use !== 'load') return this.ownFiles.has(path) ? ownFolder + path : null;
+  private copyOf(path: string, use: Use): string | null {
+    const { own } = this;
+    if (use === 'write') return own?.findTarget(path) ?? null;
+    if (use === 'tree') return own?.findTree(path) ?? null;
+    if (use === 'load') return this.moduleCopy(path) ?? this.inPackages(path, use);
+    return this.inPackages(path, use) ?? own?.find(path) ?? null;
+  }
 
+  private moduleCopy(path: string): string | null {
     const original = this.originalOf(path);
     for (const ending of ENDINGS) {
-      if (this.ownFiles.has(path + ending)) return ownFolder + path + ending;
+      const copy = this.own?.find(path + ending) ?? null;
+      if (copy !== null && statSync(copy, { throwIfNoEntry: false })?.isDirectory() !== true) return copy;
       if (this.lateFiles.has(original + ending)) return this.lateCopy(path + ending, original + ending);
     }
     return null;

@@ -89,17 +89,16 @@ class SentPlaces {
   private readonly workingDirectory: string;
   private readonly paths: SentPaths = [];
   private readonly hasOwnFiles: boolean;
-  readonly usesCopies: boolean;
 
   constructor(
     private readonly sandbox: string,
     private readonly ownFolder: string,
     { ownFiles }: SentPackages,
     private readonly isDriver: boolean,
+    private readonly usesCopies: boolean,
   ) {
     this.workingDirectory = sandbox + workingFolder();
     this.hasOwnFiles = ownFiles.length > 0;
-    this.usesCopies = ownFiles.some((path) => !orElse(() => this.isSameHere(path), false));
     if (this.origin === undefined) return;
 
     const listed = orElse(() => JSON.parse(fs.readFileSync(join(sandbox, PATHS_FILE), 'utf8')) as SentPaths, null);
@@ -168,11 +167,6 @@ class SentPlaces {
     return fs.existsSync(logsOf(sandbox)) ? logsOf(sandbox) : join(sandbox, PACKAGES_FOLDER);
   }
 
-  /** Only the bytes prove it: two machines from one image have the same inode numbers. */
-  private isSameHere(path: string): boolean {
-    return fs.readFileSync(path).equals(fs.readFileSync(this.ownFolder + path));
-  }
-
   /** An absolute path of the option `files` has arrived under its base name. */
   private completeSandbox(origin: string): void {
     const { sandbox } = this;
@@ -199,6 +193,7 @@ class SentPlaces {
 }
 
 interface PlaceOptions {
+  readonly usesCopies: boolean;
   readonly isDriver?: boolean;
   readonly warn?: ((text: string) => void) | undefined;
 }
@@ -208,9 +203,9 @@ export function useSentPlaces(
   sandbox: string,
   ownFolder: string,
   packages: SentPackages,
-  { isDriver = false, warn }: PlaceOptions,
+  { usesCopies, isDriver = false, warn }: PlaceOptions,
 ): HookPlaces {
-  const places = new SentPlaces(sandbox, ownFolder, packages, isDriver);
+  const places = new SentPlaces(sandbox, ownFolder, packages, isDriver, usesCopies);
   places.surround(packages.placedModules);
 
   const [bypassed] = places.bypassedBy(packages.placedModules);
@@ -232,7 +227,7 @@ export function useSentPlaces(
     const inPackages = packages.linked
       .filter(([folder]) => isBelow(folder, path))
       .map(([folder, name]) => join(dirname(ownFolder), 'node_modules', name, path.slice(folder.length)));
-    return { place: find(url) ?? path, copies: places.usesCopies ? [ownFolder + path] : [], inPackages };
+    return { place: find(url) ?? path, copies: usesCopies ? [ownFolder + path] : [], inPackages };
   }, packages.linked.length > 0);
   return places.forHooks;
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, resolve } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
-import { changeArguments, pathIn } from './file-hooks.js';
+import { changeArguments, pathIn } from './change-arguments.js';
 import { linkPackages } from './link-trees.js';
 import type { OnDemand } from './on-demand.js';
 import { withRealPaths } from './real-paths.js';
@@ -62,7 +62,7 @@ class Starts {
     const words = settings.usesCopies ? given.map((word) => this.withCopies(word, directory)) : given;
     this.fetchImports(words, words.includes(this.flags[0]!));
 
-    const copy = directory === null || existsSync(directory) ? '' : settings.ownFolder + directory;
+    const copy = directory === null || withRealPaths(() => existsSync(directory)) ? '' : settings.ownFolder + directory;
     if (copy !== '' && existsSync(copy)) options!.cwd = forOthers(copy);
     return words;
   }

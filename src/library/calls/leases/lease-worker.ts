@@ -7,6 +7,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { startTimer } from '../../../base/long-timer.js';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
+import { onMissingEnvFile } from '../../../framework/modules/worker/env-watch.js';
 import { onFetchNotice } from '../../../framework/modules/worker/fetch-notices.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
@@ -84,6 +85,7 @@ class LeaseWorker {
     const endNotices = onFetchNotice((ms) =>
       this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]),
     );
+    onMissingEnvFile((missing) => this.send([Frame.MISSING_ENV, 0, encodeValue(missing, 'file')]));
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);

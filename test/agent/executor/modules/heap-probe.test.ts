@@ -38,3 +38,26 @@ test('responses of threads that arrive during timer changes do not break timers'
     await worker.terminate();
   }
 });
+
+const LITTERS = `require('node:v8').setFlagsFromString('--expose-gc');
+  globalThis[Symbol.for('mete.collectGarbage')] = require('node:vm').runInNewContext('gc');
+  const { parentPort } = require('node:worker_threads');
+  parentPort.on('message', () => parentPort.postMessage(Buffer.alloc(50e6, 1).length));`;
+
+test('dead buffers do not count as live', async (t) => {
+  const worker = new Worker(LITTERS, { eval: true });
+  const probe = createHeapProbe();
+  t.after(() => probe.close());
+  t.after(() => worker.terminate());
+
+  for (let measured = 0; measured < 30;) {
+    worker.postMessage(0);
+    await once(worker, 'message');
+
+    const live = await probe.liveBytes(worker.threadId);
+    if (live === null) continue;
+
+    assert.ok(live < 50e6, `${live} bytes`);
+    measured++;
+  }
+});

@@ -1,0 +1,156 @@
+/** A path means one file, on an agent that lacks the project, has an old version of it, or shares its disk. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { canHide, moduleText, type Project } from '../project.js';
+import { assertEqual, compare, openComparison } from './comparison.js';
+
+const skip = !canHide && 'hiding the project from the agent needs root and unshare';
+
+const START = `import fs from 'node:fs'; import { execSync } from 'node:child_process'; import { dirname, join } from 'node:path';
+  import { fileURLToPath } from 'node:url';
+  const script = fileURLToPath(new URL('./client/widget.js', import.meta.url)), folder = dirname(script);
+  const read = (path) => fs.readFileSync(path, 'utf8');`;
+
+/** The bodies of functions that use the script above. */
+const USES: Record<string, string> = {
+  lists: `return [fs.statSync(folder).isDirectory(), fs.readdirSync(folder), await fs.promises.readdir(folder),
+    await new Promise((done) => fs.readdir(folder, (_, names) => done(names))),
+    fs.readdirSync(folder, { withFileTypes: true }).map((one) => [one.name, one.parentPath ?? one.path, one.isFile()])];`,
+  writes: `fs.writeFileSync(script, 'new'); await fs.promises.appendFile(script, '!');
+    await new Promise((done) => fs.createWriteStream(script, { flags: 'a' }).end('?', done));
+    return [read(script), fs.statSync(script).size];`,
+  creates: `fs.writeFileSync(join(folder, 'b.cjs'), 'module.exports = 7'); fs.mkdirSync(join(folder, 'sub'));
+    fs.copyFileSync(script, join(folder, 'sub/c'));
+    return [fs.readdirSync(folder, { recursive: true }).sort(), read(join(folder, 'sub/c')), (await import(join(folder, 'b.cjs'))).default];`,
+  replaces: `fs.mkdirSync(folder, { recursive: true }); fs.writeFileSync(script + '.tmp', 'new'); fs.renameSync(script + '.tmp', script);
+    return [read(script), fs.readdirSync(folder)];`,
+  removes: `fs.unlinkSync(script); const left = [fs.existsSync(script), fs.readdirSync(folder)];
+    fs.mkdirSync(join(folder, 'a/b'), { recursive: true }); fs.rmSync(folder, { recursive: true });
+    return [left, fs.existsSync(folder)];`,
+  'hands-on': `fs.mkdirSync(join(folder, 'out'), { recursive: true }); execSync(\`echo a > \${folder}/out/a\`);
+    return [read(join(folder, 'out/a')), fs.readdirSync(folder)];`,
+};
+
+let project: Project;
+before(async () => {
+  project = await openComparison();
+  project.linkMete(process.env['METE_RELEASE']);
+});
+after(() => project.ground.close());
+
+/** Runs a program with `cluster`. Returns what its `body` returns, and its standard error. */
+async function program(body: string): Promise<{ result: unknown; stderr: string }> {
+  project.write({
+    'program.mjs': `import { connect } from 'mete'; const cluster = await connect();
+      console.log(JSON.stringify(await (async () => { ${body} })().finally(() => cluster.close())));`,
+  });
+
+  const { code, stdout, stderr } = await project.node('program.mjs');
+  assert.equal(code, 0, stderr);
+  return { result: JSON.parse(stdout), stderr };
+}
+
+test('fs treats a sent script and its folder as under Node', { skip }, async (t) => {
+  for (const [name, body] of Object.entries(USES)) {
+    project.write({
+      [`${name}/client/widget.js`]: 'old',
+      [`${name}/work.mjs`]: `${START} export const work = async () => { ${body} };`,
+    });
+  }
+
+  const files = Object.keys(USES).map((name) => `${name}/work.mjs`);
+  for (const [file, compared] of Object.entries(await compare(project, files))) {
+    await t.test(file, () => assertEqual(compared));
+  }
+});
+
+test('an agent with an old script uses the sent one, and keeps its other files', { skip }, async () => {
+  project.write({
+    'image/client/widget.js': 'sent',
+    'image/work.mjs': `${START} export const work = () => [read(script), read(join(folder, 'data')), fs.readdirSync(folder)];`,
+  });
+
+  const folder = join(project.directory, 'image/client');
+  const { result } = await program(`
+    await cluster.exec('mkdir -p ${folder} && cd ${folder} && printf old > widget.js && printf data > data');
+    return cluster.run((await import('./image/work.mjs')).work);`);
+  assert.deepEqual(result, ['sent', 'data', ['data', 'widget.js']]);
+});
+
+test('on a shared disk, later executors see what a call has done to a sent script', async () => {
+  project.write({
+    '../shared/client/widget.js': 'yesterday',
+    '../shared/work.mjs': `${START} export const work = (step) => {
+      if (step === 'write') fs.writeFileSync(script, 'today');
+      if (step === 'remove') fs.rmSync(script);
+      return fs.existsSync(script) && read(script);
+    };`,
+  });
+
+  const { result } = await program(`const { work } = await import('../shared/work.mjs'), all = [];
+    for (const step of ['write', 'read', 'remove', 'test']) all.push(await cluster.run(work, step, { env: { STEP: step } }));
+    return all;`);
+  assert.deepEqual(result, ['today', 'today', false, false]);
+});
+
+test('the error of a shell that cannot follow a path names the option files', { skip }, async () => {
+  project.write({
+    'shell/client/widget.js': '',
+    'shell/work.mjs': `${START} export const work = (end) => String(execSync(\`cd \${folder}\${end} && ls\`, { stdio: 'pipe' }));`,
+  });
+
+  const { result } = await program(`const { work } = await import('./shell/work.mjs');
+    const attempt = (...given) => cluster.run(work, ...given).catch(({ message }) => /option "files"/.test(message));
+    return [await attempt(''), await attempt('/nowhere'), await attempt('', { files: ['shell/client'] })];`);
+  assert.deepEqual(result, [true, false, 'widget.js\n']);
+});
+
+test('code that misses the .env of its caller gets one warning, until a fix is applied', async () => {
+  project.write({
+    '.env': 'CURRENCY=EUR\n',
+    'settings.mjs': `import { existsSync } from 'node:fs';
+      export const work = () => [existsSync('.env'), existsSync('.env.local')];`,
+    'mine.mjs': moduleText('run: work,', "import { work } from './settings.mjs';"),
+  });
+  const start = "const { work } = await import('./settings.mjs');";
+  const warnings = (stderr: string): string[] => stderr.match(/looks for .*/g) ?? [];
+
+  const missed = await program(`${start} await cluster.run(work); return cluster.run(work, 0, { env: { A: 'b' } });`);
+  assert.deepEqual(missed.result, [false, false]);
+  assert.equal(warnings(missed.stderr).length, 1);
+  assert.match(missed.stderr, /project\/\.env, .*option "env"/);
+
+  const fixed = await program(`${start} await cluster.run(work, 0, { env: { CURRENCY: 'EUR' } });
+    return cluster.run(work, 0, { files: ['.env'] });`);
+  assert.deepEqual([fixed.result, warnings(fixed.stderr)], [[true, false], []]);
+
+  assert.match((await project.mete('run', './mine.mjs')).stderr, /project\/\.env, [^]*--file/);
+});
+
+test('private keys of a linked package stay at home whatever their names, but code and texts about keys travel', async () => {
+  const header = '-----BEGIN PRIVATE KEY-----';
+  const key = `${header}\nSTAYS/AT/HOME\n-----END PRIVATE KEY-----\n`;
+  project.write({
+    'keys/package.json': '{ "name": "keys" }',
+    'keys/index.js': `require.resolve('./package.json'); exports.header = '${header}\\nAAAA';
+      exports.names = () => require('fs').readdirSync(__dirname);`,
+    'keys/README.md': `Keys begin with ${header}\n...`,
+    'keys/deploy_key': key.replaceAll('PRIVATE', 'OPENSSH PRIVATE'),
+    'keys/service-account.json': JSON.stringify({ private_key: key }),
+    'keys/values.yaml': `key: |\n  ${key.replaceAll('\n', '\r\n  ')}`,
+    'keys/putty': 'PuTTY-User-Key-File-3: ssh-rsa\nSTAYS/AT/HOME',
+    'uses-keys.mjs': "import keys from 'keys'; export const work = () => keys.names();",
+  });
+  symlinkSync('../keys', join(project.directory, 'node_modules/keys'));
+
+  const { result, stderr } = await program("return cluster.run((await import('./uses-keys.mjs')).work);");
+  assert.deepEqual(result, ['README.md', 'index.js', 'package.json']);
+  assert.equal(stderr.match(/is not sent/g)?.length, 4);
+
+  const options = { cwd: project.ground.directory, encoding: 'utf8' } as const;
+  const found = execFileSync('grep', ['-rls', '-D', 'skip', 'STAYS/AT/HOME', '.'], options);
+  assert.doesNotMatch(found, /^\.\/(?!project\/)/m);
+});
