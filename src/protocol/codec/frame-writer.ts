@@ -6,6 +6,8 @@
  * Frames are allocated from a slab, so small frames need no allocation of their own. Values equal to those of the last
  * record of the same kind are repeated (repeats.ts), if the receiver supports that.
  */
+import { digitsOf, type FieldCache, type IdPrefix, writeId } from '../schema/cached-fields.js';
+import { END, RunBuilder } from './frame-runs.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT, REPEAT } from './repeats.js';
 
 const SLAB_BYTES = 65_536;
@@ -49,6 +51,8 @@ export class FrameWriter {
   private repeatedBytes = 0;
   /** Kinds with a `last` object. */
   private repeated: Kind[] = [];
+  /** The run that is being encoded, and the size of the frame before it. */
+  private run: { readonly builder: RunBuilder; readonly offset: number } | null = null;
   /** The kind of the object whose header was written last. */
   kind = NO_KIND;
 
@@ -59,6 +63,7 @@ export class FrameWriter {
   begin(repeats = false): void {
     this.repeats = repeats;
     this.repeatedBytes = 0;
+    this.run = null;
     this.frame++;
     this.used = 0;
     this.start = this.at;
@@ -130,6 +135,12 @@ export class FrameWriter {
    * whether it is encoded as a map, with the name before each value.
    */
   object(schema: number, optional: number): boolean {
+    if (this.run !== null) {
+      this.run.builder.addRecord(this.takeSince(this.run.offset), schema, optional);
+      this.kind = NO_KIND;
+      return false;
+    }
+
     const key = optional * 1024 + schema;
     const kind = this.kinds.get(key) ?? this.addKind(key, schema, optional);
     this.kind = this.repeats ? kind : NO_KIND;
@@ -156,6 +167,46 @@ export class FrameWriter {
     return false;
   }
 
+  /** What is written until `endRun` goes to a cache, and not to the frame. It repeats no values. */
+  beginRun(): void {
+    this.run = { builder: new RunBuilder(), offset: this.at - this.start };
+  }
+
+  endRun(cache: FieldCache, slot: number): void {
+    const { builder, offset } = this.run!;
+    builder.finish(this.takeSince(offset), cache, slot);
+    this.run = null;
+  }
+
+  /** Removes the end of the frame, and returns it. It is valid until the next write. */
+  private takeSince(offset: number): Uint8Array {
+    const bytes = this.out.subarray(this.start + offset, this.at);
+    this.at = this.start + offset;
+    return bytes;
+  }
+
+  /** Writes a cached run. Writes nothing and returns false if the frame may lack ids for its records. */
+  copyRun(cache: FieldCache, slot: number): boolean {
+    const words = cache[slot] as Int32Array;
+    let next = cache[slot + 1] as number;
+    if (this.used + words[next++]! > IDS) return false;
+
+    for (;;) {
+      const length = words[next++]!;
+      this.reserve(length + 3);
+      const { view, at } = this;
+      for (let offset = 0; offset < length; offset += 4) view.setInt32(at + offset, words[next++]!, true);
+      this.at = at + length;
+
+      const schema = words[next++]!;
+      if (schema === END) return true;
+
+      // The receiver would repeat the values of this record, and no longer those of `last`.
+      this.object(schema, words[next++]!);
+      this.kind.last = null;
+    }
+  }
+
   private addKind(key: number, schema: number, optional: number): Kind {
     if (this.kinds.size >= KINDS) this.kinds.clear();
     // Encoded at the end of the frame and removed again; a new slab moves the frame.
@@ -163,8 +214,7 @@ export class FrameWriter {
     const names = this.namesOf(schema, optional);
     this.list(names.length);
     for (const name of names) this.text(name);
-    const definition = this.out.slice(this.start + before, this.at);
-    this.at = this.start + before;
+    const definition = this.takeSince(before).slice();
     const kind: Kind = { definition, fields: names.length, frame: -1, id: 0, last: null, sizes: [] };
     this.kinds.set(key, kind);
     return kind;
@@ -199,15 +249,8 @@ export class FrameWriter {
       this.longText(value);
       return;
     }
-    this.reserve(2 + length);
+    let at = this.shortHead(length);
     const { out } = this;
-    let { at } = this;
-    if (length < 32) {
-      out[at++] = 0xa0 + length;
-    } else {
-      out[at++] = 0xd9;
-      out[at++] = length;
-    }
     for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i);
       if (code > 127) {
@@ -217,6 +260,33 @@ export class FrameWriter {
       out[at++] = code;
     }
     this.at = at;
+  }
+
+  /** Writes the text that consists of a prefix and a number. */
+  numbered(prefix: IdPrefix, serial: number): void {
+    const length = prefix.utf8.length + digitsOf(serial);
+    if (length > SHORT_TEXT) {
+      this.longText(`${prefix.text}${serial}`);
+      return;
+    }
+
+    const start = this.shortHead(length);
+    this.at = start + length;
+    writeId(this.out, start, this.at, prefix, serial);
+  }
+
+  /** Makes room for a short text, and writes its header. Returns where its bytes go. */
+  private shortHead(length: number): number {
+    this.reserve(2 + length);
+    const { out, at } = this;
+    if (length < 32) {
+      out[at] = 0xa0 + length;
+      return at + 1;
+    }
+
+    out[at] = 0xd9;
+    out[at + 1] = length;
+    return at + 2;
   }
 
   private longText(value: string): void {

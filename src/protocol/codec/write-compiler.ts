@@ -3,7 +3,9 @@
  * Required fields come first, then the present optional ones; undefined and unknown fields are omitted. Values must
  * match the schema.
  */
+import { RUN_SLOTS } from './frame-runs.js';
 import { FrameWriter } from './frame-writer.js';
+import { CACHE, runsOf, SERIAL, takeSlots } from '../schema/cached-fields.js';
 import { LazyFunctions } from '../schema/lazy-functions.js';
 import type { Field, Node } from '../schema/shape.js';
 
@@ -21,7 +23,7 @@ interface Parts {
 
 /** Returns one encoder for each node, in order, and the writer that they use. */
 export function compileWrites(nodes: readonly Node[]): { readonly writer: FrameWriter; readonly writes: Write[] } {
-  const parts: Parts = { functions: new LazyFunctions({}), names: new Map(), schemas: [] };
+  const parts: Parts = { functions: new LazyFunctions({ CACHE, SERIAL }), names: new Map(), schemas: [] };
   const writes = nodes.map((node) => parts.functions.onDemand(() => functionFor(node, parts)));
   const writer = new FrameWriter((schema, mask) => {
     const { required, optional } = parts.schemas[schema]!;
@@ -65,16 +67,39 @@ function objectBody(fields: readonly Field[], parts: Parts): string {
   if (optional.length > MAX_OPTIONAL) throw new RangeError(`more than ${MAX_OPTIONAL} optional fields`);
   const schema = parts.schemas.push({ required, optional }) - 1;
   const reads = optional.map(({ name }, i) => `const o${i} = v.${name}; if (o${i} !== undefined) m |= ${1 << i};`);
-  const write = (field: Field, v: string) => fieldStatement(field, [...required, ...optional].indexOf(field), v, parts);
-  const musts = required.map((field) => `{ const x = v.${field.name}; ${write(field, 'x')} }`);
-  const mays = optional.map((field, i) => `if (o${i} !== undefined) { ${write(field, `o${i}`)} }`);
-  const head = `const named = w.object(${schema}, m), k = w.kind, p = k.last;`;
-  return ['', 'let m = 0;', ...reads, head, ...musts, ...mays, 'w.endObject(k, v);', ''].join('\n  ');
+  const inOrder = [...required, ...optional];
+  const write = (field: Field): string => {
+    const position = inOrder.indexOf(field);
+    if (!field.optional) return `{ const x = v.${field.name}; ${fieldStatement(field, position, 'x', parts)} }`;
+
+    const v = `o${position - required.length}`;
+    return `if (${v} !== undefined) { ${fieldStatement(field, position, v, parts)} }`;
+  };
+
+  const head = [`const named = w.object(${schema}, m), k = w.kind, p = k.last;`];
+  if (fields.some(({ caching }) => caching !== undefined)) head.push('const c = named ? undefined : v[CACHE];');
+
+  const writes = runsOf(inOrder).map((run) => cachedStatement(run[0]!, run.map(write).join(' ')));
+  return ['', 'let m = 0;', ...reads, ...head, ...writes, 'w.endObject(k, v);', ''].join('\n  ');
+}
+
+/** Takes a field, or the run that it begins, from the object's cache `c`. `plain` encodes it without a cache. */
+function cachedStatement({ caching }: Field, plain: string): string {
+  if (caching === 'numbered') return `if (c === undefined) { ${plain} } else w.numbered(c[0], v[SERIAL]);`;
+  if (caching !== 'shared') return plain;
+
+  const slot = takeSlots(RUN_SLOTS);
+  return `if (c !== undefined && c[${slot}] === undefined) { w.beginRun(); ${plain} w.endRun(c, ${slot}); }
+  if (c === undefined || !w.copyRun(c, ${slot})) { ${plain} }`;
 }
 
 /** Encodes a field, or repeats its value (`p`: the last object of the kind `k`). */
-function fieldStatement({ name, node }: Field, position: number, v: string, parts: Parts): string {
+function fieldStatement({ name, node, caching }: Field, position: number, v: string, parts: Parts): string {
   const full = `if (named) w.text('${name}'); ${statement(node, v, parts)}`;
+
+  // The size of a copied field is unknown, so the next object could not repeat it.
+  if (caching === 'shared') return full;
+
   const isSame = `p !== null && ${v} === p.${name}`;
   switch (node.kind) {
     case 'text':

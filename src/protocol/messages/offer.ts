@@ -1,5 +1,6 @@
 /** Offers and operations on them: Mesos' v1 messages with the same names. */
 import type { Type } from 'typebox';
+import { withCachedFields } from '../schema/cached-fields.js';
 import { attribute, domainInfo, resource, resourceList, unavailability, url } from './common.js';
 import {
   agentId,
@@ -21,7 +22,20 @@ import { executorInfo, taskInfo } from './task.js';
 
 export const allocationInfo = object({ role: text('Role.') }, 'Role that resources are allocated to.');
 
-export const offer = object(
+/** The shared fields are those of the agent. */
+const OFFER_CACHING = {
+  id: 'numbered',
+  frameworkId: 'repeated',
+  agentId: 'shared',
+  hostname: 'shared',
+  url: 'shared',
+  domain: 'shared',
+  resources: 'repeated',
+  attributes: 'shared',
+  allocationInfo: 'repeated',
+} as const;
+
+const plainOffer = object(
   {
     id: offerId,
     frameworkId,
@@ -39,6 +53,7 @@ export const offer = object(
   },
   'An offer: resources of one agent for one framework in one role.',
 );
+export const offer = withCachedFields(OFFER_CACHING, plainOffer);
 export type OfferMessage = Type.Static<typeof offer>;
 
 export const inverseOffer = object(

@@ -3,7 +3,7 @@
  * numbers of call-numbers.ts. The required fields are the same as in JSON.
  */
 import { MeteError } from '../../base/errors.js';
-import { attribute, resource, url } from '../messages/common.js';
+import { resource } from '../messages/common.js';
 import {
   type ExecutorCall,
   type ExecutorEvent,
@@ -37,9 +37,9 @@ type Rules = Omit<EnvelopeRules, 'forms'> & Partial<Pick<EnvelopeRules, 'forms'>
 
 const layouts = createLayouts(SCHEMA_NUMBERS);
 
-/** Parts of offers that stay the same while the agent does not change; their encoding is cached. */
+/** Many offers share a list of resources, so its encoding is cached. */
 function keptLayouts(): ReadonlySet<MessageLayout> {
-  return new Set([resource, attribute, url].map((schema) => layouts.layoutOf(nodeOf(schema) as ObjectNode)));
+  return new Set([layouts.layoutOf(nodeOf(resource) as ObjectNode)]);
 }
 
 /** Field numbers of the type and the ids. */

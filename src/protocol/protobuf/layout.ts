@@ -6,7 +6,7 @@
  */
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
-import { type Node, nodeOf } from '../schema/shape.js';
+import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { type ObjectNode, snakeCase, v1Fields } from '../v1/fields.js';
 
 export type IntegerKind = 'int32' | 'uint32' | 'int64' | 'uint64';
@@ -58,6 +58,7 @@ export interface FieldLayout {
   readonly optional: boolean;
   /** Maximum number of items of a list. */
   readonly maxLength: number;
+  readonly caching?: Field['caching'];
 }
 
 export interface Layouts {
@@ -87,13 +88,13 @@ export function createLayouts(tables: readonly SchemaNumbers[]): Layouts {
     const before = numbers === undefined ? undefined : made.get(numbers);
     if (before !== undefined) return before;
     if (numbers === undefined) throw unusable(node.description, 'it has no table of numbers');
-    const fields = v1Fields(node).map(({ name, key, optional, node: field }) => {
+    const fields = v1Fields(node).map(({ name, key, optional, node: field, caching }) => {
       const entry = Object.hasOwn(numbers, key) ? numbers[key] : undefined;
       if (entry === undefined) throw unusable(key, `it has no number in ${node.description}`);
       const [number, what] = typeof entry === 'number' ? [entry] : entry;
       const layout = fieldOf(name, field, number, what);
       const value = field.v1.open === true && layout.value.kind === 'word' ? opened(layout.value) : layout.value;
-      return { ...layout, value, optional };
+      return { ...layout, value, optional, caching };
     });
     const surplus = Object.keys(numbers).find((key) => !v1Fields(node).some((field) => field.key === key));
     if (surplus !== undefined) throw unusable(surplus, `it is no field of ${node.description}`);

@@ -5,6 +5,8 @@
  *
  * Messages are allocated from a slab, so small ones need no allocation of their own.
  */
+import { digitsOf, type IdPrefix, writeId } from '../schema/cached-fields.js';
+
 const SLAB_BYTES = 131_072;
 /** Free space in the slab that a new message needs. */
 const START_BYTES = 4096;
@@ -123,6 +125,15 @@ export class ProtobufWriter {
     }
     out[start - 1] = length;
     this.at = start - 1;
+  }
+
+  /** Writes the text that consists of a prefix and a number, with its length. */
+  numbered(prefix: IdPrefix, serial: number): void {
+    const length = prefix.utf8.length + digitsOf(serial);
+    this.reserve(length);
+    writeId(this.out, this.at - length, this.at, prefix, serial);
+    this.at -= length;
+    this.varint(length);
   }
 
   private longText(value: string): void {

@@ -3,6 +3,7 @@
  * protobuf-writer.ts requires. Undefined fields are omitted, and so are defaults: an absent field means the same.
  * Values must match the schema; a word without a number (in an open enumeration) is omitted.
  */
+import { CACHE, runsOf, SERIAL, takeSlots } from '../schema/cached-fields.js';
 import { makeFunctions } from '../schema/make-functions.js';
 import { withinInt64 } from '../v1/print-compiler.js';
 import type { FieldLayout, MessageLayout, ValueLayout } from './layout.js';
@@ -37,7 +38,7 @@ export function compileProtobufWrites(
   const names = layouts.map((layout) => functionFor(layout, parts));
   const source = `${parts.functions.join('\n')}\nreturn [${names.join(', ')}];`;
   const { words, caches } = parts;
-  return makeFunctions<WriteFields>(source, { words, caches, nanoseconds }).map((write) => (value) => {
+  return makeFunctions<WriteFields>(source, { words, caches, nanoseconds, CACHE, SERIAL }).map((write) => (value) => {
     writer.begin();
     write(writer, value);
     return writer.finish();
@@ -49,18 +50,44 @@ function functionFor(layout: MessageLayout, parts: Parts): string {
   if (before !== undefined) return before;
   const name = `m${parts.names.size}`;
   parts.names.set(layout, name);
-  const lines = [...layout.fields].reverse().map((field) => {
-    return `x = v.${field.name}; if (x !== undefined) { ${keptCode(field, parts)} }`;
-  });
+
+  const lines = runsOf(layout.fields.toReversed()).map((run) => cachedCode(run, parts));
+  if (layout.fields.some(({ caching }) => caching !== undefined)) lines.unshift('const own = v[CACHE];');
+
   parts.functions.push(`function ${name}(w, v) {\n  let x, n;\n  ${lines.join('\n  ')}\n}`);
   return name;
+}
+
+/** Statements that write a field or a run of fields, if possible from the cache `own` (cached-fields.ts). */
+function cachedCode(run: readonly FieldLayout[], parts: Parts): string {
+  const { name, number, caching, value } = run[0]!;
+  const plain = run.map((field) => `x = v.${field.name}; if (x !== undefined) { ${keptCode(field, parts)} }`).join(' ');
+
+  if (caching === 'numbered' && value.kind === 'wrap') {
+    const id = `w.numbered(own[0], v[SERIAL]); w.varint(${tagOf(value.field.number, 2)});`;
+    return `if (own === undefined) { ${plain} } else ${within(number, 0, id)}`;
+  }
+  if (caching === 'repeated' && !isKept(run[0]!, parts)) {
+    const last = `last${parts.functions.length}`;
+    parts.functions.push(`const ${last} = { value: null, bytes: null };`);
+    return `if (own !== undefined && v.${name} === ${last}.value) w.bytes(${last}.bytes);
+    else { const from = w.written; ${plain} if (own !== undefined) { ${last}.value = x; ${last}.bytes = w.since(from); } }`;
+  }
+  if (caching !== 'shared') return plain;
+
+  const cached = `own[${takeSlots()}]`;
+  return `if (own !== undefined && ${cached} !== undefined) w.bytes(${cached});
+    else { const from = w.written; ${plain} if (own !== undefined) ${cached} = w.since(from); }`;
+}
+
+function isKept({ value, form }: FieldLayout, { kept }: Parts): boolean {
+  return value.kind === 'message' && form !== 'map' && kept.has(value);
 }
 
 /** Statements that write the field with the value `x`, or its cached encoding. */
 function keptCode(field: FieldLayout, parts: Parts): string {
   const code = fieldCode(field, 'x', 0, parts);
-  const isKept = field.value.kind === 'message' && field.form !== 'map' && parts.kept.has(field.value);
-  if (!isKept) return code;
+  if (!isKept(field, parts)) return code;
   const cache = `caches[${parts.caches.push(new WeakMap()) - 1}]`;
   return `const c = ${cache}, b = c.get(x);
     if (b) w.bytes(b);

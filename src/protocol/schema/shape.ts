@@ -4,6 +4,7 @@
  */
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
+import type { Caching } from './cached-fields.js';
 import { FIRST_VERSION, LIMITS, type NewerWords, type V1 } from './schema.js';
 
 export type Shape =
@@ -28,6 +29,7 @@ export interface Field {
   /** The protocol version that added it. */
   readonly since: number;
   readonly node: Node;
+  readonly caching?: Caching | undefined;
 }
 
 /** Forbidden map keys: `__proto__` is not a normal field, and msgpackr renames it to `__proto_`. */
@@ -53,6 +55,7 @@ interface Raw {
   readonly v1?: V1;
   readonly since?: number;
   readonly newer?: NewerWords;
+  readonly caching?: Readonly<Record<string, Caching>>;
 }
 
 const NO_V1: V1 = Object.freeze({});
@@ -98,7 +101,7 @@ function shapeOf(raw: Raw): Shape {
       if (raw.items === undefined) break;
       return { kind: 'list', item: nodeOfRaw(raw.items), maxLength: raw.maxItems ?? LIMITS.listLength };
     case 'object':
-      return raw.properties === undefined ? mapShape(raw) : objectShape(raw.properties, raw.required ?? []);
+      return raw.properties === undefined ? mapShape(raw) : objectShape(raw.properties, raw);
     default:
   }
   throw unusable(raw);
@@ -115,9 +118,15 @@ function mapShape(raw: Raw): Shape {
   return { kind: 'map', value: nodeOfRaw(value), maxKeyLength, maxEntries: MAP_ENTRIES };
 }
 
-function objectShape(properties: Readonly<Record<string, Raw>>, required: readonly string[]): Shape {
+function objectShape(properties: Readonly<Record<string, Raw>>, { required = [], caching }: Raw): Shape {
   const fields = Object.entries(properties).map(([name, raw]) => {
-    return { name, optional: !required.includes(name), since: sinceOf(raw), node: nodeOfRaw(raw) };
+    return {
+      name,
+      optional: !required.includes(name),
+      since: sinceOf(raw),
+      node: nodeOfRaw(raw),
+      caching: caching?.[name],
+    };
   });
   return { kind: 'object', fields };
 }

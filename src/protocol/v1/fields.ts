@@ -1,5 +1,5 @@
 /** The v1 JSON names of an object's fields, cached for each schema. */
-import type { Node } from '../schema/shape.js';
+import type { Field, Node } from '../schema/shape.js';
 
 export interface V1Field {
   /** Our name. */
@@ -10,6 +10,7 @@ export interface V1Field {
   readonly prefix: string;
   readonly optional: boolean;
   readonly node: Node;
+  readonly caching: Field['caching'];
 }
 
 export type ObjectNode = Node & { readonly kind: 'object' };
@@ -20,9 +21,9 @@ const known = new WeakMap<ObjectNode, readonly V1Field[]>();
 export function v1Fields(object: ObjectNode): readonly V1Field[] {
   const before = known.get(object);
   if (before !== undefined) return before;
-  const fields = object.fields.map(({ name, optional, node }) => {
+  const fields = object.fields.map(({ name, optional, node, caching }) => {
     const key = node.v1.name ?? snakeCase(name);
-    return { name, key, prefix: `${JSON.stringify(key)}:`, optional, node };
+    return { name, key, prefix: `${JSON.stringify(key)}:`, optional, node, caching };
   });
   known.set(object, fields);
   return fields;

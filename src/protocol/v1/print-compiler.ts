@@ -4,6 +4,7 @@
  * of Mesos, and is ASCII only, so a text has as many bytes as characters. Values must match the schema.
  */
 import { toBase64 } from './base64.js';
+import { CACHE, runsOf, SERIAL, takeSlots } from '../schema/cached-fields.js';
 import { makeFunctions } from '../schema/make-functions.js';
 import type { Node } from '../schema/shape.js';
 import { type ObjectNode, type V1Field, v1Fields } from './fields.js';
@@ -28,7 +29,7 @@ export function compilePrints(nodes: readonly Node[]): Print[] {
   const parts: Parts = { functions: [], names: new Map() };
   const printers = nodes.map((node) => `(v) => ${sum(wrapped(node, 'v', parts))}`);
   const source = `${HELPERS}\n${parts.functions.join('\n')}\nreturn [${printers.join(', ')}];`;
-  return makeFunctions<Print>(source, { escape, double, wholeNanoseconds, toBase64 });
+  return makeFunctions<Print>(source, { escape, double, wholeNanoseconds, toBase64, flat, CACHE, SERIAL });
 }
 
 /** The expression that concatenates pieces; adjacent constants are merged. */
@@ -112,16 +113,51 @@ function body(node: Node, parts: Parts): string {
 }
 
 function objectBody(node: ObjectNode, parts: Parts): string {
+  const fields = v1Fields(node);
+  const plain = `let s = '', x;\n  ${fieldLines(fields, 0, fields.length, parts).join('\n  ')}\n  return s;`;
+  if (fields.every(({ caching }) => caching === undefined)) return `\n  ${plain}\n`;
+
+  const cached = runsOf(fields).map((run) => cachedCode(fields, run, parts));
+  return `\n  const c = v[CACHE];\n  if (c === undefined) { ${plain} }\n  let s = '', x;\n  ${cached.join('\n  ')}\n  return s;\n`;
+}
+
+/**
+ * Statements that append a field or a run of fields to `s`, if possible from the cache `c` (cached-fields.ts).
+ * REQUIRES: the first of `fields` is always printed, so that the commas do not depend on other runs.
+ */
+function cachedCode(fields: readonly V1Field[], run: readonly V1Field[], parts: Parts): string {
+  const from = fields.indexOf(run[0]!);
+  const plain = fieldLines(fields, from, from + run.length, parts).join(' ');
+  const { name, caching } = run[0]!;
+  if (caching === undefined) return plain;
+
+  const print = `r${parts.functions.length}`;
+  parts.functions.push(`function ${print}(v) { let s = '', x; ${plain} return flat(s); }`);
+  if (caching === 'shared') return `s += c[${takeSlots()}] ??= ${print}(v);`;
+
+  const last = `last${parts.functions.length}`;
+  parts.functions.push(`const ${last} = { value: null, text: '' };`);
+  if (caching === 'repeated') {
+    return `if (v.${name} !== ${last}.value) { ${last}.text = ${print}(v); ${last}.value = v.${name}; } s += ${last}.text;`;
+  }
+
+  // Escaping the whole id would make V8 join its parts.
+  const prefix = `if (c[0] !== ${last}.value) { ${last}.text = escape(c[0].text); ${last}.value = c[0]; }`;
+  return `${prefix} ${plain.replace(`escape(v.${name})`, `${last}.text + v[SERIAL]`)}`;
+}
+
+/** Statements that append the fields from `from` to just before `to` to `s`, with the braces next to them. */
+function fieldLines(fields: readonly V1Field[], from: number, to: number, parts: Parts): string[] {
   const lines: string[] = [];
   // Pieces of the next expression; fields that are always present share one.
-  let pending: Piece[] = [constant('{')];
+  let pending: Piece[] = from === 0 ? [constant('{')] : [];
   // Whether a field is certain to precede, so that a comma is needed.
-  let hasField = false;
+  let hasField = from > 0;
   const flush = (): void => {
     if (pending.length > 0) lines.push(`s += ${sum(pending)};`);
     pending = [];
   };
-  v1Fields(node).forEach((field, i) => {
+  fields.slice(from, to).forEach((field, i) => {
     const { name, prefix, node: inner } = field;
     if (!hasField && i > 0) flush();
     const comma = hasField ? constant(',') : i === 0 ? constant('') : code("(s.length === 1 ? '' : ',')");
@@ -135,8 +171,10 @@ function objectBody(node: ObjectNode, parts: Parts): string {
     const pieces = [comma, constant(prefix), ...wrapped(inner, 'x', parts)];
     lines.push(`x = v.${name}; if (${when}) s += ${sum(pieces)};`);
   });
-  const end = sum([...pending, constant('}')]);
-  return `\n  let s = '', x;\n  ${lines.join('\n  ')}\n  return s + ${end};\n`;
+
+  if (to === fields.length) pending.push(constant('}'));
+  flush();
+  return lines;
 }
 
 /** The value of a field that is always printed. */
@@ -157,6 +195,12 @@ function fullness(node: Node): string[] {
   if (node.v1.wrap !== undefined) return [];
   if (node.kind === 'list') return ['x.length > 0'];
   return node.kind === 'map' ? ['!isEmpty(x)'] : [];
+}
+
+/** Makes V8 join the parts of a concatenated text now. Otherwise it would walk them wherever the text is used. */
+function flat(text: string): string {
+  PLAIN.test(text);
+  return text;
 }
 
 const PLAIN = /^[ !#-[\]-~]*$/;
