@@ -139,8 +139,12 @@ export function resourcesToMessages(resources: Resources, allocatedTo?: string):
   const { lists } = resources;
   if (allocatedTo === undefined) return (lists.plain ??= messagesOf(resources.lots, undefined));
   if (lists.allocated !== null && lists.role === allocatedTo) return lists.allocated;
+
+  // A value that goes from role to role caches no list. Each would outlive the young generation, and never be used.
+  const list = messagesOf(resources.lots, { role: allocatedTo });
+  lists.allocated = lists.role === null || lists.role === allocatedTo ? list : null;
   lists.role = allocatedTo;
-  return (lists.allocated = messagesOf(resources.lots, { role: allocatedTo }));
+  return list;
 }
 
 function messagesOf(lots: readonly Lot[], allocationInfo: { role: string } | undefined): Resource[] {

@@ -44,8 +44,8 @@ export function checkInvariants(state: MasterState): void {
   }
   for (const framework of state.frameworks.values()) checkFramework(state, framework);
   for (const agent of state.agents.values()) checkAgent(state, agent);
-  for (const [id, offer] of state.offers) {
-    assert.equal(id, offer.id);
+  for (const offer of state.offers) {
+    const { id } = offer;
     assert.ok(offer.framework.offers.has(offer) && offer.agent.offers.has(offer), `offer ${id} of framework and agent`);
     assert.equal(state.agents.get(offer.agentId), offer.agent);
     assert.equal(state.frameworks.get(offer.frameworkId), offer.framework);

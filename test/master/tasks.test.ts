@@ -45,7 +45,7 @@ function freeCpus({ world, agent }: Scene): number {
 }
 
 function offered(world: World): number {
-  return [...world.state.offers.values()].reduce((sum, offer) => sum + offer.resources.get('cpus') / 1000, 0);
+  return [...world.state.offers].reduce((sum, offer) => sum + offer.resources.get('cpus') / 1000, 0);
 }
 
 test('[B151] a launched task is TASK_STAGING until its agent sends a status', () => {

@@ -49,7 +49,7 @@ class SharedCluster extends ControlledCluster {
 
   offerIds(): string[] {
     const { offers, optimistic } = this.cluster.master.state;
-    return [...optimistic.offers.keys(), ...offers.keys()];
+    return [...optimistic.offers.keys(), ...[...offers].map(({ id }) => id)];
   }
 
   cpusOf(prefix: string): number {

@@ -55,7 +55,7 @@ const TAMPERINGS: Readonly<Record<string, [(at: At) => void, RegExp]>> = {
   ],
   'a task ends and keeps its resources': [({ task }) => void (task.state = 'TASK_FINISHED'), /in the allocator, but/],
   'an offer is forgotten by its agent': [({ agent, offer }) => void agent.offers.delete(offer), /is missing at its/],
-  'an offer is forgotten by the master': [({ state, offer }) => void state.offers.delete(offer.id), /agents have/],
+  'an offer is forgotten by the master': [({ state, offer }) => void state.offers.delete(offer), /agents have/],
   'an offer outlives its framework': [({ state, offer }) => void state.frameworks.delete(offer.frameworkId), /gone/],
   'an offer outlives its agent': [({ state, agent }) => void state.agents.delete(agent.id), /agent that is gone/],
   'an agent that is not active is offered': [({ agent }) => void (agent.active = false), /agent is not active/],

@@ -11,6 +11,7 @@ import { type MasterConfig, type MasterSettings, settingsOf } from './config.js'
 import { createCounters } from './counters.js';
 import { noDemandChecks } from './demand-checks.js';
 import { newFlow } from './flow/records.js';
+import { NumberedOffers } from './offers/numbered-offers.js';
 import { newOptimisticState } from './optimistic/records.js';
 import { createPreemptionState } from './preemption/records.js';
 import { NO_PROMISES, recoverPromises } from './promises.js';
@@ -48,6 +49,7 @@ export function createMaster(config: MasterConfig): MasterState {
     completedFrameworks: new Map(),
     removedFrameworkIds: new Set(),
     agents: new Map(),
+    agentsByNumber: [],
     agentsByAddress: new Map(),
     recoveredAgents: new Map(),
     agentPrincipals: new Map(),
@@ -71,7 +73,7 @@ export function createMaster(config: MasterConfig): MasterState {
     registering: new Set(),
     transitions: new Map(),
     stores: new Map(),
-    offers: new Map(),
+    offers: new NumberedOffers(settings.masterInfo.id),
     offered: new Set(),
     optimistic: newOptimisticState(settings),
     inverseOffers: new Map(),
@@ -82,7 +84,6 @@ export function createMaster(config: MasterConfig): MasterState {
     nextStore: 1,
     nextFramework: 0,
     nextAgent: 0,
-    nextOffer: 0,
     nextOperation: 1,
     removals: { waiting: new Map(), nextAtMs: 0, timerSet: false },
     isRegistryGcScheduled: false,

@@ -29,7 +29,10 @@ import {
 } from './frameworks/frameworks.js';
 import { kill } from './tasks/kill.js';
 import { launchTooLong } from './tasks/launch.js';
-import { allocate, respondToInverseOffers, decline, timeOutOffers } from './offers/offers.js';
+import { respondToInverseOffers } from './offers/inverse-offers.js';
+import { decline } from './offers/offers.js';
+import { allocate } from './offers/send-offers.js';
+import { timeOutOffers } from './offers/timeouts.js';
 import { operatorCalled, operatorStored } from './operators/operator-calls.js';
 import { acknowledgeOperation, reconcileOperations, operationStatusUpdate } from './operations/feedback.js';
 import { pong } from './agents/pings.js';

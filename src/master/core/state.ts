@@ -18,6 +18,7 @@ import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import type { DrainInfo } from '../../protocol/messages/operator-shapes.js';
 import type { QuotaEntry } from '../../protocol/stored/registry.js';
 import type { OfferMessage, OperationMessage, OperationStatus } from '../../protocol/messages/offer.js';
+import type { FieldCache } from '../../protocol/schema/cached-fields.js';
 import type { AgentId, ExecutorId, FrameworkId, OfferId, OperationId, TaskId } from '../../protocol/schema/schema.js';
 import type { ExecutorInfo, KillPolicy, TaskInfo, TaskState, TaskStatus } from '../../protocol/messages/task.js';
 import type { Resources } from '../../resources/resources.js';
@@ -31,7 +32,9 @@ import type { RecordOfLink } from './link-record.js';
 import type { Flow, OfferHistory, Recipient } from './flow/records.js';
 import type { OfferState, OptimisticState } from './optimistic/records.js';
 import type { PreemptionState } from './preemption/records.js';
-import type { Listed, TaskList } from './tasks/task-list.js';
+import type { AgentList, Listed } from './agents/agent-list.js';
+import type { FrameworkOffers, Positioned } from './offers/framework-offers.js';
+import type { Numbered, NumberedOffers } from './offers/numbered-offers.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
 import type { Claimants } from './agents/claimants.js';
 import type { AgentIdentity } from '../../protocol/stored/agent-identity.js';
@@ -86,7 +89,7 @@ export interface Framework {
   readonly completedTasks: History<Task>;
   readonly executors: Set<Executor>;
   /** The unanswered offers that are exclusive: no other framework can take their resources. */
-  readonly offers: Set<Offer>;
+  readonly offers: FrameworkOffers<Offer>;
   readonly optimisticOffers: Set<Offer>;
   /** When the framework last got an offer; null if this master has made it none. */
   lastOfferMs: number | null;
@@ -150,10 +153,10 @@ export interface Agent {
   registeredMs: number;
   reregisteredMs: number | null;
   unavailability: UnavailabilityMessage | null;
-  readonly tasks: TaskList<Task>;
+  readonly tasks: AgentList<Task>;
   readonly executors: Map<FrameworkId, Map<ExecutorId, Executor>>;
   /** The unanswered offers that are exclusive: no other framework can take their resources. */
-  readonly offers: Set<Offer>;
+  readonly offers: AgentList<Offer>;
   readonly optimisticOffers: Set<Offer>;
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations by uuid in hexadecimal. */
@@ -166,8 +169,17 @@ export interface Agent {
   openPings: number;
   /** Whether the agent identifies its work directory with tokens (agents/identity.ts). Agents before 0.4.0 do not. */
   hasTokens: boolean;
-  /** The agent's URL as it appears in offers; computed on first use. */
-  url: NonNullable<OfferMessage['url']> | null;
+  /** Computed on first use. Reset it to null when `info` or `ip` changes. */
+  offerFields: AgentFields | null;
+}
+
+/** What all offers of an agent have in common, and its encodings. */
+export interface AgentFields {
+  readonly hostname: string;
+  readonly url: NonNullable<OfferMessage['url']>;
+  readonly domain: OfferMessage['domain'];
+  readonly attributes: OfferMessage['attributes'];
+  readonly cache: FieldCache;
 }
 
 /**
@@ -196,14 +208,11 @@ export interface Executor {
   readonly resources: Resources;
 }
 
-export interface Offer {
-  readonly id: OfferId;
+export interface Offer extends Numbered, Positioned, Listed<Offer> {
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
   readonly framework: Framework;
   readonly agent: Agent;
-  readonly role: string;
-  readonly resources: Resources;
   /**
    * The table of all offers from the allocation run that produced this offer. The master uses it to return declined
    * offers to the allocator in bulk. Null if the master has offered fewer resources than the table lists for this
@@ -388,6 +397,8 @@ export interface MasterState {
    * admitted agents for both `agents` and `recoveredAgents`.
    */
   readonly agents: Map<AgentId, Agent>;
+  /** A cache of `agents` by their numbers in the allocator. Each removal empties it, because numbers are reused. */
+  readonly agentsByNumber: (Agent | undefined)[];
   /** Agents by hostname and port. */
   readonly agentsByAddress: Map<string, Agent>;
   /** The agents in the registry that have not reregistered since the failover. */
@@ -424,7 +435,10 @@ export interface MasterState {
   readonly weights: Map<string, number>;
   readonly quotas: Map<string, QuotaEntry>;
   maintenance: Maintenance;
-  /** Whether the launches of equal tasks may be batched into one message (src/protocol/codec/columns.ts). */
+  /**
+   * Whether messages may have the forms that save the encoders time: equal launches in columns
+   * (src/protocol/codec/columns.ts), and offers with a cache (src/protocol/schema/cached-fields.ts).
+   */
   sendsColumns: boolean;
   /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
@@ -444,7 +458,7 @@ export interface MasterState {
   /** What to do after each write to the registry, in the order of the writes. */
   readonly stores: Map<number, Continuation>;
   /** All unanswered offers that are exclusive (no other framework can take their resources), oldest first. */
-  readonly offers: Map<OfferId, Offer>;
+  readonly offers: NumberedOffers<Offer>;
   /**
    * The frameworks that hold an exclusive offer that they did not ask for (`Offer.isForDemand` is false). A framework
    * stays in the set until it holds no exclusive offer at all.
@@ -460,7 +474,6 @@ export interface MasterState {
   nextStore: number;
   nextFramework: number;
   nextAgent: number;
-  nextOffer: number;
   nextOperation: number;
   readonly removals: Removals;
   /** Whether the timer for the registry's garbage collection is set. */

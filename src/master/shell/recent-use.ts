@@ -139,7 +139,7 @@ export function createRecentUse(): RecentUse {
         rest: sumOf(all.values()) - sumOf(used.values()),
         waiting: [...state.frameworks.values()].filter((framework) => isWaiting(state, framework)).length,
         waitingTasks: waitingTasks(state),
-        offers: state.nextOffer,
+        offers: state.offers.serials,
         ended: endedAll,
         failed: endedAll - ended.TASK_FINISHED - ended.TASK_KILLED,
       });

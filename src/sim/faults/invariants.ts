@@ -73,7 +73,7 @@ function differ(held: Resources, booked: Resources): string {
 
 function checkOffers(state: MasterState): string[] {
   const faults: string[] = [];
-  for (const offer of [...state.offers.values(), ...state.optimistic.offers.values()]) {
+  for (const offer of [...state.offers, ...state.optimistic.offers.values()]) {
     const { framework, agent } = offer;
     const table = offer.isOptimistic ? 'optimisticOffers' : 'offers';
     if (state.frameworks.get(framework.id) !== framework) faults.push(`${offer.id} is of a framework that is gone`);

@@ -101,9 +101,9 @@ interface Explanation {
 
 function explainNext(replay: JournalReplay): Explanation {
   const { allocator, offers } = replay.state;
-  const before = new Set(offers.values());
+  const before = new Set(offers);
   const asked = allocator.steering.decisionsOf(() => void replay.next());
-  return { asked, offers: [...offers.values()].filter((offer) => !before.has(offer)) };
+  return { asked, offers: [...offers].filter((offer) => !before.has(offer)) };
 }
 
 interface ExplainContext {

@@ -42,11 +42,9 @@ export function snapshotMaster(state: MasterState): unknown {
       [...framework.tasks.values()].map(taskOf),
       [...framework.unreachableTasks.values()].map(taskOf),
     ]),
-    offers: [...state.optimistic.offers.values(), ...state.offers.values()].map(
-      ({ id, frameworkId, agentId, resources }) => {
-        return [id, frameworkId, agentId, resources.toString()];
-      },
-    ),
+    offers: [...state.optimistic.offers.values(), ...state.offers].map(({ id, frameworkId, agentId, resources }) => {
+      return [id, frameworkId, agentId, resources.toString()];
+    }),
     counters: state.counters,
   };
 }

@@ -49,7 +49,7 @@ export function summarizeState(state: MasterState, names: MasterNames): StateSum
     for (const task of framework.tasks.values()) summary.set(`task ${name}/${task.id}`, taskParts(task));
     for (const task of framework.unreachableTasks.values()) summary.set(`task ${name}/${task.id}`, taskParts(task));
   }
-  for (const offer of [...state.optimistic.offers.values(), ...state.offers.values()]) {
+  for (const offer of [...state.optimistic.offers.values(), ...state.offers]) {
     const to = `to ${names.framework(offer.frameworkId)}${offer.role === '*' ? '' : ` for ${offer.role}`}`;
     const parts = [to, `on ${names.agent(offer.agentId)}`, resourcesText(offer.resources)];
     summary.set(`offer ${names.offer(offer.id)}`, parts);

@@ -51,7 +51,7 @@ function showFrameworks(scenario: Scenario): string[] {
 function showOffers(scenario: Scenario): string[] {
   const { names } = scenario;
   const { offers, optimistic } = scenario.cluster.master.state;
-  const open = [...optimistic.offers.values(), ...offers.values()];
+  const open = [...optimistic.offers.values(), ...offers];
   return sortedNaturally(open, ({ id }) => id).map((offer) => {
     const id = names.offer(offer.id);
     const to = names.framework(offer.frameworkId);

@@ -21,12 +21,13 @@ import { agentAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import { noteFreed } from '../flow/responses.js';
 import { removeExecutor } from '../tasks/executors.js';
-import { invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { removeInverseOffer, withdrawInverseOffer } from '../offers/inverse-offers.js';
+import { invalidateOffers } from '../offers/offers.js';
 import { info, toFramework, warn } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { addSums } from '../resource-sums.js';
-import { TaskList } from '../tasks/task-list.js';
+import { AgentList } from './agent-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { allocationsOf } from '../usage.js';
 import { claimantsOf } from './claimants.js';
@@ -80,7 +81,14 @@ export function registeredTotal({ agentInfo, workingResources }: Registration, c
 export function newAgent(state: MasterState, id: AgentId, call: Registration, link: LinkRecord | null): Agent {
   const checkpointed = resourcesFromMessages(call.checkpointedResources);
   return {
+    // Each offer reads these fields. They come first, so that they share a cache line.
     id,
+    active: true,
+    pingTimeouts: 0,
+    offers: new AgentList(),
+    offerFields: null,
+    unavailability: null,
+
     info: withFields(call.agentInfo, { id }),
     link: link?.id ?? null,
     ip: link === null ? (call.advertisedIp ?? '') : ipOfAgent(call, link),
@@ -94,21 +102,16 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     hasDiskPressure: call.hasDiskPressure ?? false,
     isLastResort: false,
     rejectsTasks: false,
-    active: true,
     registeredMs: state.nowMs,
     reregisteredMs: null,
-    unavailability: null,
-    tasks: new TaskList(),
+    tasks: new AgentList(),
     executors: new Map(),
-    offers: new Set(),
     optimisticOffers: new Set(),
     inverseOffers: new Set(),
     operations: new Map(),
-    pingTimeouts: 0,
     pinged: false,
     openPings: 0,
     hasTokens: call.lineage !== undefined,
-    url: null,
   };
 }
 
@@ -185,7 +188,7 @@ export function moveToLink(
   if (before !== link.id) agent.openPings = 0;
   agent.link = link.id;
   agent.ip = ipOfAgent(call, link);
-  agent.url = null;
+  agent.offerFields = null;
   link.owner = { type: 'agent', agent };
 }
 

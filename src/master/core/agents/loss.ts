@@ -10,7 +10,8 @@ import { agentRemoved } from '../changes.js';
 import type { RemovalReason, Continuation } from '../continuation.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
-import { invalidateOffers, removeInverseOffer } from '../offers/offers.js';
+import { removeInverseOffer } from '../offers/inverse-offers.js';
+import { invalidateOffers } from '../offers/offers.js';
 import { removeAgentOperations, loseOperations } from '../operations/feedback.js';
 import { forgetCondition } from './conditions.js';
 import { stopPings } from './pings.js';
@@ -179,6 +180,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   invalidateOffers(state, agent, effects);
   for (const inverseOffer of [...agent.inverseOffers]) removeInverseOffer(state, inverseOffer, true, effects);
   state.agents.delete(agent.id);
+  state.agentsByNumber.length = 0;
   state.reports.requested.delete(agent.id);
   addSums(state.counters.total, agent.total, -1);
   agentRemoved(state, agent);

@@ -313,7 +313,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   agent.resourceVersion = call.resourceVersion;
   agent.defaultUsers = call.defaultUsers ?? [];
   agent.reregisteredMs = state.nowMs;
-  agent.url = null;
+  agent.offerFields = null;
   state.allocator.updateAgent(agent.id, allocatorAgent(agent));
 }
 

@@ -98,7 +98,7 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
   if (hasAsked || flow.first === Infinity || !flow.passesOn || !flow.budget.coversCluster) return false;
 
   const { offers, offerState } = frameworks.get(recipient.frameworkId)!;
-  const [oldest] = offers;
+  const { oldest } = offers;
   if (oldest === undefined || offerState.keptMs !== null || flow.recipients.size === 1) return false;
 
   return (!recipient.history.declinesPromptly || nowMs >= oldest.madeMs + RESPONSE_MS) && fitsTask(oldest);

@@ -20,7 +20,9 @@ import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
 import { updateRecipients } from '../flow/recipients.js';
 import { newOfferHistory } from '../flow/records.js';
-import { discardOffer, invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { FrameworkOffers } from '../offers/framework-offers.js';
+import { removeInverseOffer, withdrawInverseOffer } from '../offers/inverse-offers.js';
+import { discardOffer, invalidateOffers } from '../offers/offers.js';
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
 import { info, toAgent, toFramework } from '../send.js';
@@ -102,7 +104,7 @@ export function newFramework(
     unreachableTasks: new Map(),
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
     executors: new Set(),
-    offers: new Set(),
+    offers: new FrameworkOffers(),
     optimisticOffers: new Set(),
     lastOfferMs: null,
     offerHistory: newOfferHistory(),

@@ -5,10 +5,9 @@
  */
 import { isUsable, type OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
-import { containsQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
-import type { AmountsByRole } from '../optimistic/records.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
+import { countAmounts } from './framework-offers.js';
 
 export function findOffer({ offers, optimistic }: MasterState, id: OfferId): Offer | undefined {
   return offers.get(id) ?? optimistic.offers.get(id);
@@ -34,7 +33,7 @@ export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
     const [oldest] = agent.optimisticOffers;
     return [oldest!, ...agent.offers].every((other) => other.framework === framework && !other.isForDemand);
   });
-  return [...disjoint, ...of.offers.values()];
+  return [...disjoint, ...of.offers];
 }
 
 /**
@@ -43,7 +42,10 @@ export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
  */
 export function fitsTask({ framework, resources }: Pick<Offer, 'framework' | 'resources'>): boolean {
   const { smallestTask } = framework.offerHistory;
-  return smallestTask === null ? isUsable(resources) : containsQuantities(resources.scalarQuantities(), smallestTask);
+  if (smallestTask === null) return isUsable(resources);
+
+  for (const name of smallestTask.keys()) if (resources.get(name) < smallestTask.get(name)!) return false;
+  return true;
 }
 
 export function resourcesIn(offers: Iterable<Offer>): Resources {
@@ -54,49 +56,30 @@ export function resourcesIn(offers: Iterable<Offer>): Resources {
 
 /** The amounts in the exclusive offers of these frameworks. */
 export function* exclusiveAmounts(frameworks: Iterable<Framework>): Generator<OpenOffers> {
-  for (const { id: frameworkId, offerState } of frameworks) {
-    for (const [role, amounts] of offerState.exclusive) yield { frameworkId, role, amounts };
-  }
-}
-
-function count(byRole: AmountsByRole, role: string, { lots }: Resources, sign: 1 | -1): void {
-  let sums = byRole.get(role);
-  if (sums === undefined) byRole.set(role, (sums = new Map<string, number>()));
-
-  for (const { descriptor, amountMilli, copies } of lots) {
-    if (descriptor.type !== 'SCALAR' || descriptor.shared) continue;
-    sums.set(descriptor.name, (sums.get(descriptor.name) ?? 0) + sign * amountMilli * copies);
+  for (const { id: frameworkId, offers } of frameworks) {
+    for (const [role, amounts] of offers.amounts().all) yield { frameworkId, role, amounts };
   }
 }
 
 export function addExclusive(state: MasterState, offer: Offer): void {
   const { framework, agent } = offer;
-  state.offers.set(offer.id, offer);
+  state.offers.add(offer);
   framework.offers.add(offer);
   agent.offers.add(offer);
   if (!offer.isForDemand) state.offered.add(framework);
-  countExclusive(offer, 1);
 }
 
 export function deleteExclusive(state: MasterState, offer: Offer): void {
   const { optimistic } = state;
   const { framework, agent } = offer;
-  state.offers.delete(offer.id);
+  state.offers.delete(offer);
   framework.offers.delete(offer);
   agent.offers.delete(offer);
   if (framework.offers.size === 0) state.offered.delete(framework);
-  countExclusive(offer, -1);
 
-  optimistic.gathered.delete(offer);
-  if (optimistic.accepts.has(agent)) optimistic.changedAgents.add(agent);
+  if (optimistic.gathered.size > 0) optimistic.gathered.delete(offer);
+  if (optimistic.accepts.size > 0 && optimistic.accepts.has(agent)) optimistic.changedAgents.add(agent);
   optimistic.isAnyAnswered = true;
-}
-
-function countExclusive({ framework: { offerState }, role, resources }: Offer, sign: 1 | -1): void {
-  count(offerState.exclusive, role, resources, sign);
-
-  const underQuota = resources.unreserved().nonRevocable();
-  if (underQuota !== resources) count(offerState.outsideQuota, role, resources.minus(underQuota), sign);
 }
 
 export function addOptimistic(state: MasterState, offer: Offer): void {
@@ -117,8 +100,8 @@ export function deleteOptimistic(state: MasterState, offer: Offer): void {
 }
 
 function countOptimistic(state: MasterState, { framework, agent, role, resources }: Offer, sign: 1 | -1): void {
-  count(framework.offerState.optimistic, role, resources, sign);
-  count(framework.offerState.underQuota, role, resources.unreserved().nonRevocable(), sign);
+  countAmounts(framework.offerState.optimistic, role, resources, sign);
+  countAmounts(framework.offerState.underQuota, role, resources.unreserved().nonRevocable(), sign);
   state.allocator.optimistic.filterHeld(framework.id, agent.id, heldOptimistically(framework, agent));
 }
 

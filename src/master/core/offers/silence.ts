@@ -37,7 +37,7 @@ export function stopWatchingSilence(framework: Framework, effects: MasterEffect[
 export function checkSilence({ nowMs }: MasterState, framework: Framework, effects: MasterEffect[]): boolean {
   const wasStalled = nowMs >= framework.silenceAtMs + STALL_MS;
   framework.silenceAtMs = Infinity;
-  const [oldest] = framework.offers;
+  const { oldest } = framework.offers;
   if (oldest === undefined || !framework.capabilities.has(PROMPT_RESPONSES)) return false;
 
   const heardMs = framework.delayedCalls > 0 ? nowMs : framework.lastCallMs;

@@ -14,7 +14,8 @@ import {
 import type { MachineId, MaintenanceSchedule } from '../../../protocol/messages/operator-shapes.js';
 import { removeAgent } from '../agents/loss.js';
 import type { MasterEffect } from '../events.js';
-import { invalidateOffers, removeInverseOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { removeInverseOffer, withdrawInverseOffer } from '../offers/inverse-offers.js';
+import { invalidateOffers } from '../offers/offers.js';
 import { type CallOf, DONE, type OperatorHandler, refused } from './handler.js';
 import { toAgent } from '../send.js';
 import type { Agent, MasterState } from '../state.js';

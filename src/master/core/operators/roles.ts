@@ -132,7 +132,7 @@ function updateWeights(state: MasterState, call: CallOf<'UPDATE_WEIGHTS'>, effec
   for (const { role, weight } of weights) state.weights.set(role, weight);
   const inUse = new Set([...state.frameworks.values()].flatMap((framework) => [...framework.roles]));
   if (weights.some(({ role }) => inUse.has(role))) {
-    for (const offer of [...state.offers.values()]) rescindOffer(state, offer, effects);
+    for (const offer of [...state.offers]) rescindOffer(state, offer, effects);
   }
   return DONE;
 }

@@ -82,11 +82,12 @@ export function offeredUnderQuota(state: MasterState, framework: Framework | nul
 
   const stating = [...state.flow.stating].map((id) => state.frameworks.get(id)!);
   const others = [...new Set([...state.offered, ...stating])].filter((other) => other !== framework);
-  return others.flatMap(({ id, offerState }) => {
-    return [...offerState.exclusive].map(([name, offered]) => ({
+  return others.flatMap(({ id, offers }) => {
+    const { all, outsideQuota } = offers.amounts();
+    return [...all].map(([name, offered]) => ({
       frameworkId: id,
       role: name,
-      amounts: subtractQuantities(offered, offerState.outsideQuota.get(name) ?? NO_QUANTITIES),
+      amounts: subtractQuantities(offered, outsideQuota.get(name) ?? NO_QUANTITIES),
     }));
   });
 }

@@ -4,16 +4,11 @@ import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messag
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
+import type { AmountsByRole } from '../offers/framework-offers.js';
 import { type Owned, RescindedOffers } from './rescinded.js';
-
-export type AmountsByRole = Map<string, Map<string, number>>;
 
 /** What the master tracks about one framework's unanswered offers, and about how quickly the framework answers. */
 export interface OfferState<Offer> {
-  /** The summed resources of the framework's exclusive offers. */
-  readonly exclusive: AmountsByRole;
-  /** The reserved or revocable part of `exclusive`. */
-  readonly outsideQuota: AmountsByRole;
   /** The summed resources of the framework's optimistic offers. */
   readonly optimistic: AmountsByRole;
   /** The unreserved, non-revocable part of `optimistic`, to which quotas apply. */
@@ -119,8 +114,6 @@ export interface OptimisticState<Agent, Framework, Offer extends Owned> {
 
 export function newOfferState<Offer>(): OfferState<Offer> {
   return {
-    exclusive: new Map(),
-    outsideQuota: new Map(),
     optimistic: new Map(),
     underQuota: new Map(),
     keptMs: null,

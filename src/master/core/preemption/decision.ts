@@ -8,7 +8,7 @@ import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { missesPings } from '../agents/pings.js';
-import { hasMaxExecutors } from '../offers/offers.js';
+import { hasMaxExecutors } from '../offers/send-offers.js';
 import type { Agent, Offer, Task } from '../state.js';
 import { Candidates, type Search, type Site } from './candidates.js';
 import type { Entitlement } from './entitlements.js';

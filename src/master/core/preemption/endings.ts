@@ -6,7 +6,7 @@ import { warningIn } from '../../../protocol/messages/task-signals.js';
 import { isTerminal, type TaskStatus, withoutEndFields } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
 import type { MasterEffect } from '../events.js';
-import { newOfferId, removeInverseOffer } from '../offers/offers.js';
+import { newInverseOfferId, removeInverseOffer } from '../offers/inverse-offers.js';
 import { info, toFramework } from '../send.js';
 import type { Agent, Framework, InverseOffer, MasterState, Task } from '../state.js';
 import { sendKill } from '../tasks/kill.js';
@@ -56,7 +56,7 @@ function makeInverseOffer(
   tasks: readonly Task[],
   deadlineMs: number,
 ): InverseOffer {
-  const ids = { id: newOfferId(state), frameworkId: framework.id, agentId: agent.id };
+  const ids = { id: newInverseOfferId(state), frameworkId: framework.id, agentId: agent.id };
   const notice = { resources: sumOf(tasks), isAccepted: false };
   const unavailability = { startMs: deadlineMs };
   const inverseOffer = { ...ids, framework, agent, unavailability, madeMs: state.nowMs, notice };

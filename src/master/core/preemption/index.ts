@@ -1,7 +1,7 @@
 /** The entry points of preemption (docs/internals/preemption.md). Nothing here runs unless preemption is enabled. */
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
-import { allocate } from '../offers/offers.js';
+import { allocate } from '../offers/send-offers.js';
 import { watchPromises } from '../promises.js';
 import type { MasterState } from '../state.js';
 import { rescindNotices, spare, unusedNotices } from './endings.js';

@@ -7,7 +7,7 @@ import { Resources } from '../../../resources/resources.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { intersection } from '../../../resources/transform.js';
 import type { MasterEffect } from '../events.js';
-import { sendAllocation } from '../offers/offers.js';
+import { sendAllocation } from '../offers/send-offers.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { countersOf, type Preemption, type PreemptionState, type Room } from './model.js';
 import { isLive, sumOf } from './task-facts.js';

@@ -11,7 +11,7 @@ import { redactExecutor } from '../../../protocol/messages/redact-command.js';
 import type { TaskMessage } from '../../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
-import { urlOf } from '../offers/offers.js';
+import { urlOf } from '../offers/offer-message.js';
 import type { Agent, Executor, Framework, InverseOffer, MasterState, Task } from '../state.js';
 import { hasUpdateUuid, updateUuidOf } from '../tasks/update-uuid.js';
 import { offeredOf, usedOf, usedOnAgent } from '../usage.js';

@@ -26,7 +26,7 @@ import {
   describeInverseOffer,
   describeTask,
 } from './describe.js';
-import { offerMessage } from '../offers/offers.js';
+import { offerMessage } from '../offers/offer-message.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { type Pieces, printItems, printNested, printWithLists } from './print.js';
 import { type Visibility, visibleAgent, visibleFramework, visibleItems, visibleResources } from './visibility.js';
@@ -99,7 +99,7 @@ function listOfFrameworks(
   const inside = (item: Framework): ViewMessage => ({
     schema: operatorFramework,
     lists: [
-      listOf(state, 'offers', disjointOffersOf(item), offerMessage, offer),
+      listOf(state, 'offers', disjointOffersOf(item), (one) => offerMessage(state, one), offer),
       listOf(state, 'inverseOffers', [...item.inverseOffers], describeInverseOffer, inverseOffer),
     ],
   });

@@ -34,7 +34,7 @@ function countsOf(frameworks: Iterable<Tasks>): Record<TaskState, number> {
 function viewResources(state: MasterState): OverviewFields['resources'] {
   const { agents, counters, offers } = state;
   const offered = emptySums();
-  for (const { resources } of offers.values()) addSums(offered, resources, 1);
+  for (const { resources } of offers) addSums(offered, resources, 1);
   const total = withShared(counters.total, () => totalOfAgents(agents.values())).nonRevocable;
   const allocated = withShared(counters.used, () => usedInCluster(state)).nonRevocable;
   const kinds = new Set(['cpus', 'mem', 'disk', 'gpus', ...total.keys()]);

@@ -201,14 +201,14 @@ export class Follower {
     ids: readonly OfferId[],
     framework: Framework,
     find: (id: OfferId) => Offer | InverseOffer | undefined,
-    own: readonly ReadonlySet<Offer | InverseOffer>[],
+    own: readonly Iterable<Offer | InverseOffer>[],
   ): OfferId[] {
     const open = ids.filter((id) => find(id)?.framework === framework);
     if (open.length === ids.length) return open;
 
     // A response may have crossed a rescind; the offer then is one that the replay has made and removed, too.
     const removed = ids.filter(
-      (id) => find(id) === undefined && Number(/\d+$/.exec(id)?.[0] ?? 0) < this.state.nextOffer,
+      (id) => find(id) === undefined && Number(/\d+$/.exec(id)?.[0] ?? 0) < this.state.offers.serials,
     );
     if (open.length + removed.length < ids.length) this.noteDifference();
     if (this.firstDifference === null) return open;

@@ -8,7 +8,7 @@ import type { AgentId } from '../../../../protocol/schema/schema.js';
 import type { Quantities } from '../../../../resources/quantities.js';
 import type { Resources } from '../../../../resources/resources.js';
 import { amountFor } from '../../../../resources/task-resources.js';
-import { hasMaxExecutors } from '../../offers/offers.js';
+import { hasMaxExecutors } from '../../offers/send-offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';
 import { openOffersOf } from '../../offers/offer-table.js';
 
