@@ -2,6 +2,10 @@
  * Batches calls to the allocator. Agents often register in bursts, and equal tasks often end in bursts. These changes
  * are buffered, and flushed in order before any other use of the allocator. The result is the same as with single
  * calls.
+ *
+ * The allocator's own deferral (allocator/offers/returns.ts) cannot replace this buffer: it takes only parts of the
+ * latest offers, because it must check all other returns at once. The master knows that its tasks hold their resources.
+ * The flush is in the getter `MasterState.allocator`, so that no caller can forget it and see resources of ended tasks.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { FaultDomain, Used } from '../../allocator/model.js';
