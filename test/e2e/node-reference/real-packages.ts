@@ -15,12 +15,12 @@ const given = process.argv.slice(2);
 const chosen = Object.entries(PACKAGE_CALLS).filter(([name]) => given.length === 0 || given.includes(name));
 
 /**
- * Leaves out mete's globals (core-js exports the global object), the marker `__esModule`, and the properties that only
- * functions outside of strict mode have.
+ * Leaves out mete's globals (core-js exports the global object), the markers `__esModule` and `module.exports`, and
+ * the properties that only functions outside of strict mode have.
  */
 function workOf(call = 'null'): string {
   return `async () => {
-    const isCompared = (name) => !/^(mete|(__esModule|arguments|caller)$)/.test(name);
+    const isCompared = (name) => !/^(mete|(__esModule|module.exports|arguments|caller)$)/.test(name);
     const namesOf = (all) => Object.getOwnPropertyNames(all).filter(isCompared);
     const typeOf = (all, name) => { try { return typeof all[name]; } catch { return 'throws'; } };
     const typesOf = (all, names) => Object.fromEntries(names.map((name) => [name, typeOf(all, name)]));
@@ -34,15 +34,11 @@ function namesOf(outcome: Outcome): Types {
   return 'value' in outcome ? (outcome.value as { names: Types }).names : {};
 }
 
-/**
- * The namespace of CommonJS has all its exports in a bundle, but under Node only those that it finds in the text, and
- * since version 23 the name `module.exports`.
- */
+/** The namespace of CommonJS has all its exports in a bundle, but under Node only those that it finds in the text. */
 function withCommonNames(imported: Compared, required: Compared): Compared {
   const [ofNode, ofAgent] = [namesOf(imported.node), namesOf(imported.agent)];
 
   for (const name of Object.keys(namesOf(required.node))) if (!Object.hasOwn(ofNode, name)) delete ofAgent[name];
-  if (!('module.exports' in ofAgent)) delete ofNode['module.exports'];
   return imported;
 }
 
