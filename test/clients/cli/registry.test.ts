@@ -169,7 +169,7 @@ test('rejects invalid backups and missing registries with a hint', async () => {
     const absent = await mete('registry', 'restore', join(directory, 'absent'), '--work-dir', directory);
     assert.match(absent.err, /NOT_FOUND/);
     assert.match((await mete('registry', 'show', '--work-dir', directory)).err, /NOT_FOUND.*no registry found/);
-    assert.match((await mete('registry', 'show')).err, /--work-dir DIRECTORY or --zk/);
+    assert.match((await mete('registry', 'show')).err, /--config FILE, --work-dir DIRECTORY and --zk/);
     assert.equal(readFileSync(file, 'utf8').length > 0, true);
     assert.deepEqual(readdirSync(directory), ['file'], 'nothing was made by looking');
   });
