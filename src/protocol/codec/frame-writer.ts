@@ -201,7 +201,7 @@ export class FrameWriter {
       const schema = words[next++]!;
       if (schema === END) return true;
 
-      // The receiver would repeat the values of this record, and no longer those of `last`.
+      // The receiver now remembers this record, so the values of `last` must not be repeated.
       this.object(schema, words[next++]!);
       this.kind.last = null;
     }

@@ -8,7 +8,7 @@
 import { type IdPrefix, idPrefixOf } from '../../../protocol/schema/cached-fields.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
 
-/** An offer that is kept for long keeps its page, so pages are small. */
+/** Pages are small, because one long-lived offer keeps its whole page in memory. */
 const PAGE_SIZE = 32;
 
 const ZERO = 48;

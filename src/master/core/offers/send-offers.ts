@@ -94,7 +94,7 @@ function partiesOf(state: MasterState, rows: OfferColumns, row: number): Parties
   if (framework?.active !== true || agent === undefined || !isOffered(agent) || hasMaxExecutors(state, agent))
     return null;
 
-  // The scheduler has made this decision for its own offers.
+  // Skip an agent that misses pings, unless the scheduler has planned this offer: it has already checked that.
   const role = rows.role(row);
   if (agent.pingTimeouts > 0 && rows.planned(row) === undefined && skipIfSilent(state, { framework, agent, role })) {
     return null;
@@ -109,7 +109,7 @@ function partiesOf(state: MasterState, rows: OfferColumns, row: number): Parties
   return isForDemand || !isAwaited ? { framework, agent, role, isForDemand } : null;
 }
 
-/** The agent of a row. Its number finds it with fewer cache misses than its id, but the scheduler's rows have none. */
+/** Finds the agent of a row by its number, which is faster than by its id. The scheduler's rows have only the id. */
 function agentOf({ agents, agentsByNumber }: MasterState, rows: OfferColumns, row: number): Agent | undefined {
   const number = rows.agents[row]!;
   const id = rows.agentIds[row] as AgentId;
