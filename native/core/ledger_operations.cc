@@ -205,6 +205,22 @@ void findRefusals(Operands& p) {
   output.push(-1);
 }
 
+void refusesFree(Operands& p) {
+  const RefusalTable& refusals = p.tables.refusals;
+  const int client = p.client();
+  const int agent = p.agent();
+  const ValueRef free = p.tables.ledger.free(agent);
+
+  bool isRefused = false;
+  for (int place = refusals.count(agent) - 1; place >= 0 && !isRefused; place--) {
+    isRefused = refusals.isRefusedBy(agent, place, client) &&
+                p.tables.values.contains(refusals.value(agent, place), free.get());
+  }
+
+  p.tables.output.clear();
+  p.tables.output.push(isRefused ? 1 : 0);
+}
+
 void readRefusal(Operands& p) {
   Output& output = p.tables.output;
   const RefusalTable& refusals = p.tables.refusals;
@@ -241,6 +257,7 @@ constexpr Operation LEDGER_OPERATIONS[] = {
     {Op::READ_CLIENT, readClient},
     {Op::COUNT_HOLDINGS, countHoldings},
     {Op::FIND_REFUSALS, findRefusals},
+    {Op::REFUSES_FREE, refusesFree},
     {Op::READ_REFUSAL, readRefusal},
     {Op::READ_MEMORY, readMemory},
 };

@@ -67,8 +67,9 @@ struct Op {
     STAGE_GRANTED = 64,
     SET_DECLINED = 65,
     READ_CLIENT = 66,
+    REFUSES_FREE = 67,
     /** One more than the last code. */
-    END = 67,
+    END = 68,
   };
 };
 

@@ -261,6 +261,7 @@ class BytePlayer {
       case Op::STAGE_USE:
       case Op::END_FILTER:
       case Op::READ_HOLDING:
+      case Op::REFUSES_FREE:
         return writeAll({knownId(), knownId()});
       case Op::READ_MEMORY:
         return;

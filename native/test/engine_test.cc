@@ -56,7 +56,7 @@ TEST_F(EngineTest, RejectsInvalidPrograms) {
   EXPECT_EQ(length(NOT_A_NUMBER), "program length NaN is not within the operation buffer of 3");
   EXPECT_EQ(length(2), "operation 1 at 0 is cut off");
   EXPECT_EQ(apply({0}), "operation 0 at 0 is not an operation");
-  EXPECT_EQ(apply({Op::END}), "operation 67 at 0 is not an operation");
+  EXPECT_EQ(apply({Op::END}), "operation 68 at 0 is not an operation");
   EXPECT_EQ(apply({18}), "operation 18 at 0 is not an operation");
   EXPECT_EQ(apply({1.5}), "operation 1.5 at 0 is not an operation");
   EXPECT_EQ(apply({NOT_A_NUMBER}), "operation NaN at 0 is not an operation");

@@ -185,6 +185,22 @@ function findRefusals(p: Operands): void {
   values.drop(value);
 }
 
+function refusesFree(p: Operands): void {
+  const { ledger, output, refusals, values } = p.tables;
+  const client = p.client();
+  const agent = p.agent();
+  const free = ledger.free(agent);
+
+  let isRefused = false;
+  for (let place = refusals.count(agent) - 1; place >= 0 && !isRefused; place--) {
+    isRefused = refusals.isRefusedBy(agent, place, client) && values.contains(refusals.value(agent, place), free);
+  }
+
+  output.clear();
+  output.push(Number(isRefused));
+  values.drop(free);
+}
+
 function readRefusal(p: Operands): void {
   const { output, refusals } = p.tables;
   const refusal = p.refusal();
@@ -220,6 +236,7 @@ export const LEDGER_OPERATIONS: Handlers = [
   [Op.READ_CLIENT, readClient],
   [Op.COUNT_HOLDINGS, countHoldings],
   [Op.FIND_REFUSALS, findRefusals],
+  [Op.REFUSES_FREE, refusesFree],
   [Op.READ_REFUSAL, readRefusal],
   [Op.READ_MEMORY, readMemory],
 ];

@@ -170,6 +170,8 @@ export const Op = {
   SET_DECLINED: 65,
   /** client. Output: the number of its holdings, then per holding, by the agents' numbers: agent, V. */
   READ_CLIENT: 66,
+  /** client, agent. Output: 1 if one of the client's filters covers all that is free on the agent, else 0. */
+  REFUSES_FREE: 67,
 } as const;
 
 /** In the place of a value's length, this number repeats the last value that the same program has spelled out. */

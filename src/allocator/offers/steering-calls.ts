@@ -22,7 +22,7 @@ import { ReservedAgents } from './reserved-agents.js';
 import { recoverResources } from './returned-offers.js';
 import type { Returns } from './returns.js';
 import type { Steer } from './steered-cycle.js';
-import { hasQueued, isUnmet, wishesOf } from './wishes.js';
+import { hasQueued, isUnmet, type Wish, wishesOf } from './wishes.js';
 
 /** The generation that marks the filters of `skip`. As the lowest, it makes them expire before a simultaneous batch. */
 const SKIP_GENERATION = 0;
@@ -222,8 +222,9 @@ export class SteeringCalls {
 
     for (const agentId of agentIds) {
       const agent = agentOf(state, agentId);
-      const refusing = state.filters.clientsRefusing(agent, agent.available);
-      if (wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent))) triggerAgent(state, agent);
+      const isWanted = (wish: Wish): boolean =>
+        !state.ledger.refusesFree(wish.client.index, agent.index) && wish.isMetBy(agent);
+      if (wishes.some(isWanted)) triggerAgent(state, agent);
     }
   }
 

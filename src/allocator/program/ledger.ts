@@ -161,6 +161,11 @@ export class EngineLedger {
     return refusals;
   }
 
+  /** Whether one of the client's filters covers all that is free on the agent. */
+  refusesFree(client: number, agent: number): boolean {
+    return this.program.ask(Op.REFUSES_FREE, client, agent)[0] === 1;
+  }
+
   refusal(refusal: number): AgentResources {
     const output = this.program.ask(Op.READ_REFUSAL, refusal);
     return { agent: output[0]!, resources: this.codec.unpack(output, 1) };

@@ -30,7 +30,8 @@ type Question = (typeof Op)[
   | 'READ_HOLDINGS'
   | 'READ_CLIENT'
   | 'COUNT_HOLDINGS'
-  | 'READ_REFUSAL'];
+  | 'READ_REFUSAL'
+  | 'REFUSES_FREE'];
 
 /** A request as an engine sees it; see `Op.SET_DEMAND`. */
 export interface ProgramRequest {

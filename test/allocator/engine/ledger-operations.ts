@@ -120,5 +120,8 @@ export function withhold(world: World, agent: number): void {
 export function readClient(world: World, { id }: WorldClient): void {
   world.ask(Op.COUNT_HOLDINGS, id);
   world.ask(Op.READ_CLIENT, id);
-  world.ask(Op.READ_HOLDING, id, world.choices.one([...world.agents]));
+
+  const agent = world.choices.one([...world.agents]);
+  world.ask(Op.READ_HOLDING, id, agent);
+  world.ask(Op.REFUSES_FREE, id, agent);
 }

@@ -217,6 +217,8 @@ function recoveredGrants(): string {
   script.answers([0, ...whole], Op.READ_REFUSAL, 0);
   script.answers([0, -1], Op.FIND_REFUSALS, 0, ...packed([4000]));
   script.answers([-1], Op.FIND_REFUSALS, 0, ...packed([4001]));
+  script.answers([1], Op.REFUSES_FREE, 1, 0);
+  script.answers([0], ...setTotal(0, packed([4001])), Op.REFUSES_FREE, 1, 0);
   script.refuses('operation 54 at 0 names an unknown refusal', Op.END_FILTER, 7, 1);
   script.refuses('operation 54 at 3 names an unknown filter', Op.END_FILTER, 0, 1, Op.END_FILTER, 0, 1);
   return script.text();
