@@ -62,6 +62,8 @@ export interface JobSummary {
   readonly failing?: { readonly restarts: number };
   /** Set while a service that has served has no healthy instance. */
   readonly down?: boolean;
+  /** Set while a restore has lost its description. */
+  readonly description_lost?: true;
   /** These four are absent from older masters. */
   readonly priority?: number;
   /** Seconds since 1970; null if the plan has no start for it. Unless it is `promised`, it is an estimate. */
@@ -139,6 +141,11 @@ export interface VolumeView {
   readonly reserved: boolean;
   /** As in Mesos' v1 API. */
   readonly resource: Readonly<Record<string, unknown>>;
+}
+
+/** A volume of a job that the registry lacks, and of which nothing else is left. */
+export interface MissingVolume extends VolumeView {
+  readonly job: string;
 }
 
 /** What `POST /apply` does, or would do, to a job. */

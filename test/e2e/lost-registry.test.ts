@@ -63,6 +63,30 @@ test('the service of an agent that reports after a first job has its output, and
   assert.deepEqual([(await cluster.ask<JobView>('/jobs/shop')).state, runs()], ['STOPPED', false]);
 });
 
+test('the command that has detached a one-time job takes it back, and other work runs beside it', async (t) => {
+  const { mete, loseRegistry } = await startShop(t, true);
+  const detach = (seconds: string) => mete('run', '-d', '--name', 'batch', '--cpus', '0.1', '--', 'sleep', seconds);
+  await detach('986');
+
+  await loseRegistry();
+  await waitFor('the lost job', async () => /^batch\t.*lost its description/m.test(await mete('jobs')));
+  assert.match(await detach('985'), /^batch_\w{8}\n$/);
+  assert.equal(await detach('986'), 'batch\n');
+  assert.doesNotMatch(await mete('job', 'batch'), /lost its description/);
+});
+
+test('a lost job of which only a volume is left can be deleted with it', async (t) => {
+  const { cluster, mete, loseRegistry } = await startShop(t, true);
+  const missing = async () => (await cluster.ask<{ missing?: string[] }>('/jobs')).missing;
+  await mete('stop', 'shop');
+
+  await loseRegistry();
+  await waitFor('the volume', async () => (await missing())?.join() === 'shop');
+  await assert.rejects(mete('delete', 'shop'), /only its volumes; use --volumes/);
+  assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\n');
+  await waitFor('its end', async () => (await missing()) === undefined);
+});
+
 test('the jobs of a master without a work directory end with it', async (t) => {
   const { cluster, runs, loseRegistry } = await startShop(t, false);
 

@@ -110,10 +110,10 @@ export const AGENT_LISTS = {
 } as const satisfies Readonly<Record<string, readonly AgentColumn[]>>;
 
 export function agentState(agent: KnownAgent): string {
-  const { connected, deactivated, drain_info: drain, absence } = agent;
+  const { connected, silent, deactivated, drain_info: drain, absence } = agent;
+  const fault = absence ?? (!connected ? 'disconnected' : silent === true ? 'silent' : undefined);
+  if (drain === undefined && !deactivated) return fault ?? activityOf(agent);
+
   const ordered = drain === undefined ? 'deactivated' : (drain.state ?? 'draining').toLowerCase();
-  if (drain !== undefined || deactivated) return absence === undefined ? ordered : `${absence}, ${ordered}`;
-  if (absence !== undefined) return absence;
-  if (!connected) return 'disconnected';
-  return activityOf(agent);
+  return fault === undefined ? ordered : `${fault}, ${ordered}`;
 }

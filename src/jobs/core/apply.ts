@@ -23,6 +23,7 @@ import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
 import { hasIndex, isBatch, isLost, isOutdated, isService } from './policies.js';
 import { describeAgain } from './restore/lost-jobs.js';
+import { otherSizeText } from './restore/unadopted.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf, roleOf } from './state.js';
@@ -166,6 +167,9 @@ function planFor(state: ControllerState, call: Submission, submitted: JobSpec): 
   if ((expectedVersion(call, name) ?? version) !== version) {
     return conflict(`job ${name} has changed in the meantime; apply the file again`);
   }
+  const otherSize = job === undefined || isLost(job.stored.spec) ? otherSizeText(state, given) : '';
+  if (otherSize !== '') return badRequest(otherSize);
+
   const hasCount = (given.count ?? given.indices) !== undefined || given.everyAgent === true;
   const created: Plan = { step: 'create', spec: given, hasCount, isStopped: suspend === true };
   if (job === undefined) return created;

@@ -284,6 +284,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     change_failure: changeFailureOf(state, job),
     ...(isFailing(state, job) ? { failing: { restarts: restartsIn(job) } } : {}),
     ...(isDown(state, job) ? { down: true } : {}),
+    ...(isLost(spec) ? { description_lost: true } : {}),
   };
 }
 
@@ -331,7 +332,7 @@ function viewVersions({ stored, versions }: Job): VersionView[] {
   });
 }
 
-function viewVolume(volume: StoredVolume): VolumeView {
+export function viewVolume(volume: StoredVolume): VolumeView {
   const { index, agentId, reserved } = volume;
   const json = toV1Json(resource, volume.resource) as VolumeView['resource'];
   return { index, id: idOf(volume), agent_id: agentId, reserved, resource: json };

@@ -108,9 +108,10 @@ test('scripts keep the state of an agent, and find the detail of a terminal in t
   await agent.close();
   await shown('inactive/disconnected; inactive/drained');
   await expect('agent drain node1 --no-wait', /draining/);
-  await shown('inactive/drained; inactive/draining');
+  await shown('inactive/disconnected, draining; inactive/drained');
 
   await other.close();
+  await shown('inactive/disconnected, drained; inactive/disconnected, draining');
   await failOver();
   await shown('awaited/awaited, drained; awaited/awaited, draining');
 });

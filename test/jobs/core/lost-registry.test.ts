@@ -155,6 +155,23 @@ for (const [loss, prepare] of Object.entries(LOSSES)) {
   });
 }
 
+for (const isRunning of [true, false]) {
+  test(`a lost database that ${isRunning ? 'runs' : 'is stopped'} is taken back only with the size of its volume`, () => {
+    const on = twoAgents();
+    settle(on, () => on.apply(DB));
+    const volumes = on.view('db').volumes;
+    if (!isRunning) settle(on, () => on.call({ type: 'STOP', name: 'db' }));
+    settle(on, emptying(on));
+
+    const { status, message } = on.call({ type: 'APPLY', spec: { ...DB, volume: { path: 'data', size: '500MB' } } });
+    assert.equal(status, 400);
+    assert.match(message, /submit it with 10MB, or delete their data with mete delete --volumes db$/);
+
+    settle(on, () => on.apply(DB));
+    assert.deepEqual([on.job('db').state, on.view('db').volumes], ['RUNNING', volumes]);
+  });
+}
+
 test('a restore finds what has run under an empty registry', () => {
   const on = twoAgents();
   settle(on, () => on.apply(onAgent(DB, 1)));
@@ -258,7 +275,7 @@ test('a first volume waits for the agents of the backup, also under the next lea
     () => on.advance(REREGISTER_MS / 2),
   );
   assert.equal(on.launched.length, 2);
-  assert.match(on.job('db').message, /gets no new volume yet: its data may be on a1, /);
+  assert.match(on.job('db').message, /gets no new volume yet: its data may be on a1 \(agent \S+-S\d\), /);
 
   settle(on, () => on.network.healAll());
   assert.deepEqual([on.listed('db'), on.launched.length], [volumes, 2]);

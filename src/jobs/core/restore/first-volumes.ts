@@ -11,7 +11,8 @@ export function withholdsVolumes({ findings }: ControllerState, { stored }: Job)
 
 /** Names the agents that an instance waits for; empty if none does. */
 export function withheldVolumeText(state: ControllerState, job: Job): string {
-  const hosts = withholdsVolumes(state, job) ? (state.findings!.unreported ?? []).map((id) => hostOf(state, id)) : [];
+  const awaited = withholdsVolumes(state, job) ? (state.findings!.unreported ?? []) : [];
+  const hosts = awaited.map((id) => `${hostOf(state, id)} (agent ${id})`);
   const waiting = hosts.length === 0 ? undefined : [...job.ready].find((one) => volumeOf(one) === undefined);
   if (waiting === undefined) return '';
 

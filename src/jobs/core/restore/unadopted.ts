@@ -1,7 +1,8 @@
 /** What agents have under the name of a job from before a restore, although the job has not taken it. */
 import { isTerminal } from '../../../protocol/messages/task.js';
+import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { StoredVolume } from '../../../protocol/stored/jobs.js';
-import { isLost } from '../policies.js';
+import { isLost, volumeMbOf } from '../policies.js';
 import { type ControllerState, hostOf, type Job, roleOf } from '../state.js';
 import { idOf } from '../volumes.js';
 import type { Attempt } from './evidence.js';
@@ -30,6 +31,20 @@ export function listedVolumes(state: ControllerState, job: Job): readonly Stored
 
   const found = foundVolumes(state.findings, spec.name);
   return found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one)).map(storedVolumeOf);
+}
+
+/** Why a description cannot take back the volumes of its name: their size is fixed. Empty if it can. */
+export function otherSizeText(state: ControllerState, { name, role = '*', volume }: JobSpec): string {
+  if (state.findings === null || volume === undefined) return '';
+
+  const found = foundVolumes(state.findings, name).filter((one) => one.role === role && mayAdopt(state, one));
+  const sizes = found.map(({ resource }) => resource.scalar);
+  if (sizes.length === 0 || sizes.includes(volumeMbOf(volume.size))) return '';
+
+  return (
+    `job ${name} has volumes from before the restore, so its volume.size is fixed; ` +
+    `submit it with ${sizes[0]}MB, or delete their data with mete delete --volumes ${name}`
+  );
 }
 
 /** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */

@@ -211,12 +211,17 @@ export interface Refusal {
   readonly refusal: string;
 }
 
+/** A one-time job that has lost its description takes the same work back. The master refuses other work while it runs. */
+function yieldsName(job: JobSummary): boolean {
+  return !job.service && job.schedule === null && (hasEnded(job) || job.description_lost === true);
+}
+
 /**
  * Adds a job under the name that the user gave, unless that is taken or invalid; then under that of its description.
  */
 async function createNamed(request: MasterClient, spec: JobSpec, given: string | undefined): Promise<JobSummary> {
   const former = given === undefined || !NAME.test(given) ? undefined : await findJob(request, given);
-  if (former === null || (former !== undefined && hasEnded(former) && !former.service && former.schedule === null)) {
+  if (former === null || (former !== undefined && yieldsName(former))) {
     try {
       return (await request('/jobs', { ...spec, name: given })) as JobSummary;
     } catch (error) {
