@@ -26,6 +26,8 @@ async function startShop(t: TestContext, hasWorkDir: boolean) {
   return {
     cluster,
     mete,
+    watch: (...args: string[]) =>
+      ground.start(['services', ...args, '--json', '--watch'], { env: { METE_MASTER: cluster.master } }),
     listed,
     runs: (): boolean => ground.processes().some(({ command }) => command.includes('sleep 987')),
     loseRegistry: () => cluster.restartMaster(undefined, () => rm(workDir, { recursive: true, force: true })),
@@ -85,6 +87,25 @@ test('a lost job of which only a volume is left can be deleted with it', async (
   await assert.rejects(mete('delete', 'shop'), /only its volumes; use --volumes/);
   assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\n');
   await waitFor('its end', async () => (await missing()) === undefined);
+});
+
+test('a watch keeps the instances of an agent that a new registry has not heard of, until they end', async (t) => {
+  const { cluster, mete, watch, listed, loseRegistry } = await startShop(t, true);
+  const watches = [watch(), watch('shop')];
+  const lines = (): string[][] => watches.map((one) => one.output.stdout.trim().split('\n'));
+  await waitFor('the first lists', () => watches.every((one) => one.output.stdout.includes('shop.0')));
+  const before = lines();
+  const { child } = cluster.agents[0]!.running;
+
+  child.kill('SIGSTOP');
+  await loseRegistry();
+  await waitFor('the new master', () => watches.every((one) => one.output.stderr.includes('connected to the master')));
+  child.kill('SIGCONT');
+  await waitFor('the service', async () => (await listed().catch(() => [])).length === 1);
+  assert.deepEqual(lines(), before);
+
+  await mete('stop', 'shop');
+  await waitFor('lists without it', () => lines().every((all) => !all.at(-1)!.includes('shop.0')));
 });
 
 test('the jobs of a master without a work directory end with it', async (t) => {

@@ -26,7 +26,7 @@ import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import { withheldVolumeText } from './restore/first-volumes.js';
-import { listedVolumes, outdatedText, unadoptedText } from './restore/unadopted.js';
+import { keptSizeText, listedVolumes, outdatedText, unadoptedText } from './restore/unadopted.js';
 import {
   type ControllerState,
   type Instance,
@@ -181,7 +181,8 @@ function standstillOf(state: ControllerState, job: Job): string | null {
 
 /** What the owner of a job must look into, although the job may run. */
 export function noticeOf(state: ControllerState, job: Job): string {
-  return [coveredVolumeText(job), unadoptedText(state, job)].filter((text) => text !== '').join('; ');
+  const texts = [coveredVolumeText(job), unadoptedText(state, job), keptSizeText(state, job)];
+  return texts.filter((text) => text !== '').join('; ');
 }
 
 export interface JobMessage {

@@ -1,7 +1,7 @@
 /** Drives a restore or rollback for all controllers: it reads the history, and stores how far the restore has come. */
 import type { LogFunction } from '../../base/core.js';
 import { errorMessage } from '../../base/errors.js';
-import type { MasterState } from '../../master/core/state.js';
+import type { Agent, MasterState } from '../../master/core/state.js';
 import type { MasterRegistrar } from '../../master/shell/drive-master.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import type { MissingVolume } from '../../protocol/job-responses.js';
@@ -9,7 +9,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { JobOperation } from '../../protocol/stored/jobs.js';
 import { AGENT_POLL_MS } from '../core/agent-watch.js';
 import { isLost, isService } from '../core/policies.js';
-import { createFindings, type Findings, foundNames, foundVolumes } from '../core/restore/findings.js';
+import { createFindings, type Findings, foundNames, foundVolumes, RESTORE_GRACE_MS } from '../core/restore/findings.js';
 import { type PresentJobs, RollbackWatch } from '../core/restore/rollback.js';
 import { storedVolumeOf } from '../core/restore/unadopted.js';
 import { viewVolume } from '../core/view.js';
@@ -39,6 +39,7 @@ export class RestoreDriver {
   rollback: RollbackWatch | null = null;
   catchingUp: Promise<void> | null = null;
   private hasStopped = false;
+  private hasBegunCatchUp = false;
   private cancelSettling: (() => void) | null = null;
 
   constructor(
@@ -97,6 +98,23 @@ export class RestoreDriver {
     return this.mayLackJobs() ? this.awaitFirstReports() : this.catchingUp;
   }
 
+  /** The hosts whose instances are listed, while the registry may lack those of others; null at other times. */
+  reportedHosts(): string[] | null {
+    const { agents, electedMs, settings } = this.options.state;
+    const nowMs = this.options.clock.nowMs();
+    const isFirstLeader = this.hasBegunCatchUp || this.rollback?.isNewRegistry === true;
+    const sinceMs = isFirstLeader ? (electedMs ?? nowMs) : (this.findings?.restoredMs ?? -Infinity);
+    if (nowMs >= sinceMs + settings.agentReregisterTimeoutMs) return null;
+
+    // The jobs need a moment to adopt what an agent has reported.
+    const hasReported = ({ reregisteredMs }: Agent): boolean =>
+      reregisteredMs === null || (this.catchingUp === null && nowMs >= reregisteredMs + RESTORE_GRACE_MS);
+    const hostsOf = (some: readonly Agent[]): Set<string> => new Set(some.map(({ info }) => info.hostname));
+    const all = [...agents.values()];
+    const recent = hostsOf(all.filter((agent) => !hasReported(agent)));
+    return [...hostsOf(all)].filter((host) => !recent.has(host));
+  }
+
   private mayLackJobs(): boolean {
     return !this.hasStopped && this.rollback?.mayLackJobs(this.options.clock.nowMs()) === true;
   }
@@ -129,6 +147,7 @@ export class RestoreDriver {
   }
 
   private beginCatchUp(findings: Findings): void {
+    this.hasBegunCatchUp = true;
     void this.readHistory(findings);
     this.catchingUp ??= this.awaitCatchUp();
   }

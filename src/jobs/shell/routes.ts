@@ -225,6 +225,12 @@ function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
   const awaitList = (exchange: Exchange, isKnown: () => boolean): Promise<void> | null =>
     isWatching(exchange) || !isKnown() ? jobs!.awaitServices() : null;
 
+  // A watch that has had a list keeps the instances on the other hosts.
+  const reportedFor = (exchange: Exchange): string => {
+    const hosts = parameterIn(exchange, 'resume') === null ? null : jobs!.reportedHosts();
+    return hosts === null ? '' : `,"reported_hosts":${JSON.stringify(hosts)}`;
+  };
+
   return {
     '/services': async (exchange, session) => {
       const list = (): FoundJob[] => session.list().filter(({ job }) => hasAddresses(job.stored.spec));
@@ -233,7 +239,8 @@ function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
       streams.respond(exchange, (textOf) => {
         const visible = list();
         visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
-        return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]), ']}'];
+        const texts = visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]);
+        return ['{"services":[', ...texts, `]${reportedFor(exchange)}}`];
       });
     },
     '/services/:name': async (exchange, session, name) => {
@@ -241,7 +248,9 @@ function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
 
       const isAnswered = streams.respond(exchange, (textOf) => {
         const found = session.find(name);
-        return found === undefined ? null : [textOf(found)];
+        const texts = found === undefined ? null : [textOf(found)];
+        const reported = reportedFor(exchange);
+        return reported === '' ? texts : ['{"services":[', ...(texts ?? []), `]${reported}}`];
       });
       if (!isAnswered) throw notFound(name);
     },

@@ -63,7 +63,9 @@ export class JobSession {
   }
 
   private mayViewMissing(principal: string | null, role: string): boolean {
-    return this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role);
+    return (
+      this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role)
+    );
   }
 
   /** Each job that matches a filter, and null for each other. The caller may pause: removed jobs then do not match. */

@@ -86,7 +86,7 @@ test('of two names that nginx cannot tell apart, the older one stays', () => {
 async function masterWith(t: TestContext, first: ListedService): Promise<[address: string, streams: ServerResponse[]]> {
   const streams: ServerResponse[] = [];
   const server = createServer(({ url = '' }, response) => {
-    if (url.endsWith('?watch')) streams.push(response);
+    if (/[?&]watch$/.test(url)) streams.push(response);
     else response.end(JSON.stringify({ services: [first] }));
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));

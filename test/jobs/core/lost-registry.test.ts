@@ -172,6 +172,20 @@ for (const isRunning of [true, false]) {
   });
 }
 
+test('a job names a volume of another size that is reported after its submission', () => {
+  const on = twoAgents();
+  const restore = on.backUp();
+  settle(
+    on,
+    () => on.apply(onAgent(DB, 1)),
+    () => on.network.cut('a1', 'master'),
+    restore,
+    () => on.apply({ ...DB, volume: { path: 'data', size: '20MB' } }),
+    () => on.network.healAll(),
+  );
+  assert.match(noticeOn(on, 'db'), /keep their size: db\.0\.\w+ \(10MB\)$/);
+});
+
 test('a restore finds what has run under an empty registry', () => {
   const on = twoAgents();
   settle(on, () => on.apply(onAgent(DB, 1)));

@@ -92,7 +92,7 @@ export class RollbackWatch {
   private readonly stamps = new Map<string, Stamp>();
   private readonly namesByNumber = new Map<number, string>();
   private readonly frameworks: ReadonlySet<FrameworkId>;
-  private readonly isNewRegistry: boolean;
+  readonly isNewRegistry: boolean;
   private readonly volumes = new Set<string>();
   private readonly examined = new Set<AgentId>();
   /** Their jobs were deleted, so they end also after a rollback. */

@@ -47,6 +47,16 @@ export function otherSizeText(state: ControllerState, { name, role = '*', volume
   );
 }
 
+/** An agent may report a volume of another size after its job was submitted. The job takes it, for its data. */
+export function keptSizeText({ findings }: ControllerState, { stored: { spec, volumes = [] } }: Job): string {
+  if (findings === null || spec.volume === undefined) return '';
+
+  const sizeMb = volumeMbOf(spec.volume.size);
+  const others = volumes.filter(({ resource }) => resource.scalar !== sizeMb);
+  const named = others.map((one) => `${idOf(one)} (${one.resource.scalar}MB)`);
+  return named.length === 0 ? '' : `its volumes from before the restore keep their size: ${listOf(named)}`;
+}
+
 /** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */
 export function unadoptedText(state: ControllerState, job: Job): string {
   const { findings } = state;

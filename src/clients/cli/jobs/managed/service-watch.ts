@@ -7,6 +7,7 @@ import { MeteError } from '../../../../base/errors.js';
 import type { ListedService } from '../../../../protocol/job-responses.js';
 import type { MasterClient } from '../../master-client.js';
 import type { Addresses } from './balancer-formats.js';
+import { unreportedIn, withUnreported } from './unreported.js';
 
 export type Services = readonly ListedService[];
 
@@ -34,6 +35,11 @@ export async function readServices(request: MasterClient, name: string | undefin
   return servicesIn(await request(pathOf(name)));
 }
 
+/** Other tasks may get the ports of a deleted service. Its backend stays, since the configuration refers to it. */
+function withoutInstances(services: Services): Services {
+  return services.map((service) => ({ ...service, instances: [] }));
+}
+
 export interface ServiceWatch {
   readonly name: string | undefined;
   readonly onList: (services: Services) => void;
@@ -49,23 +55,33 @@ export async function watchServices(request: MasterClient, watch: ServiceWatch):
   let list = null as Services | null;
   let failure = '';
   const read = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+    let unreported = list ?? [];
     for await (const line of linesOf(chunks)) {
       if (line === '') continue;
       if (failure !== '') say('connected to the master');
       failure = '';
-      list = servicesIn(JSON.parse(line));
+
+      const response = JSON.parse(line) as { readonly reported_hosts?: readonly string[] };
+      const listed = servicesIn(response);
+      const hosts = response.reported_hosts;
+      unreported = hosts === undefined ? [] : unreportedIn(unreported, listed, hosts);
+
+      const all = withUnreported(listed, unreported);
+      list = name !== undefined && all.length === 0 ? withoutInstances(list ?? []) : all;
       backoff.reset();
       onList(list);
     }
   };
   for (;;) {
     try {
-      await request(`${pathOf(name)}?watch`, undefined, read);
+      await request(`${pathOf(name)}?${list === null ? '' : 'resume&'}watch`, undefined, read);
     } catch (error) {
       if (!(error instanceof MeteError) || (error.code !== 'UNAVAILABLE' && list === null)) throw error;
-      // Other tasks may get the ports of a deleted service. Its backend stays, since the configuration refers to it.
       const isDeleted = name !== undefined && error.code === 'NOT_FOUND' && failure !== error.code;
-      if (isDeleted && list !== null) onList(list.map((service) => ({ ...service, instances: [] })));
+      if (isDeleted && list !== null) {
+        list = withoutInstances(list);
+        onList(list);
+      }
       if (failure !== error.code) say(`${error.reason}; retrying`);
       failure = error.code;
     }
