@@ -9,7 +9,7 @@ import { assertEqual, compare, openComparison } from './comparison.js';
 
 const skip = !canHide && 'hiding the project from the agent needs root and unshare';
 
-const START = `import fs from 'node:fs'; import { execSync } from 'node:child_process'; import { dirname, join } from 'node:path';
+const START = `import fs from 'node:fs'; import { execFileSync, execSync } from 'node:child_process'; import { dirname, join } from 'node:path';
   import { fileURLToPath } from 'node:url';
   const script = fileURLToPath(new URL('./client/widget.js', import.meta.url)), folder = dirname(script);
   const read = (path) => fs.readFileSync(path, 'utf8');`;
@@ -30,6 +30,17 @@ const USES: Record<string, string> = {
   removes: `fs.unlinkSync(script); const left = [fs.existsSync(script), fs.readdirSync(folder)];
     fs.mkdirSync(join(folder, 'a/b'), { recursive: true }); fs.rmSync(folder, { recursive: true });
     return [left, fs.existsSync(folder)];`,
+  'checks-first': `if (!fs.existsSync(folder)) fs.mkdirSync(folder, { recursive: true });
+    fs.accessSync(folder, fs.constants.W_OK); fs.writeFileSync(join(folder, 'in'), 'x');
+    return String(execSync(\`cat \${folder}/in\`));`,
+  'feeds-script': `fs.writeFileSync(script, 'import("fs").then((fs) => console.log(fs.readFileSync(process.argv[2], "utf8")))');
+    fs.writeFileSync(join(folder, 'an input'), 'x');
+    return String(execFileSync(process.execPath, [script, join(folder, 'an input')]));`,
+  'shell-writes': `execSync(\`echo a >\${folder}/../a; mkdir -p \${folder}/b/c && echo d > \${folder}/b/c/d\`);
+    return [read(join(folder, '../a')), read(join(folder, 'b/c/d'))];`,
+  'gzip-reads': `fs.mkdirSync(join(folder, 'out')); fs.writeFileSync(join(folder, 'out/a'), 'x');
+    execFileSync('gzip', [join(folder, 'out/a')]); return fs.readdirSync(join(folder, 'out'));`,
+  'keeps-other-paths': `return String(execFileSync('echo', [join(folder, '../../elsewhere')]));`,
   'hands-on': `fs.mkdirSync(join(folder, 'out'), { recursive: true }); execSync(\`echo a > \${folder}/out/a\`);
     return [read(join(folder, 'out/a')), fs.readdirSync(folder)];`,
 };
@@ -80,6 +91,19 @@ test('an agent with an old script uses the sent one, and keeps its other files',
   assert.deepEqual(result, ['sent', 'data', ['data', 'widget.js']]);
 });
 
+test('a shell in a folder with an old script gets the sent one by its relative name', { skip }, async () => {
+  project.write({
+    'stale/client/widget.js': 'sent',
+    'stale/work.mjs': `${START} export const work = () =>
+      [execSync('cat widget.js', { cwd: folder }), execSync(\`cd \${folder} && cat ./widget.js\`)].map(String);`,
+  });
+
+  const folder = join(project.directory, 'stale/client');
+  const { result } = await program(`await cluster.exec('mkdir -p ${folder} && printf old > ${folder}/widget.js');
+    return cluster.run((await import('./stale/work.mjs')).work);`);
+  assert.deepEqual(result, ['sent', 'sent']);
+});
+
 test('on a shared disk, later executors see what a call has done to a sent script', async () => {
   project.write({
     '../shared/client/widget.js': 'yesterday',
@@ -99,13 +123,14 @@ test('on a shared disk, later executors see what a call has done to a sent scrip
 test('the error of a shell that cannot follow a path names the option files', { skip }, async () => {
   project.write({
     'shell/client/widget.js': '',
+    'shell/client/data/a': '',
     'shell/work.mjs': `${START} export const work = (end) => String(execSync(\`cd \${folder}\${end} && ls\`, { stdio: 'pipe' }));`,
   });
 
   const { result } = await program(`const { work } = await import('./shell/work.mjs');
     const attempt = (...given) => cluster.run(work, ...given).catch(({ message }) => /option "files"/.test(message));
-    return [await attempt(''), await attempt('/nowhere'), await attempt('', { files: ['shell/client'] })];`);
-  assert.deepEqual(result, [true, false, 'widget.js\n']);
+    return [await attempt('/data'), await attempt('/nowhere'), await attempt('/data', { files: ['shell/client'] }), await attempt('')];`);
+  assert.deepEqual(result, [true, false, 'a\n', 'widget.js\n']);
 });
 
 test('code that misses the .env of its caller gets one warning, until a fix is applied', async () => {

@@ -1,6 +1,8 @@
 /** Cases that the generator lacks, above all code that fails under Node but has worked on agents. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
 import type { Project } from '../project.js';
 import { assertEqual, compare, type Compared, openComparison } from './comparison.js';
 
@@ -26,6 +28,10 @@ const FILES = {
   'node_modules/bundlers/esm.js': "export const id = 'module';",
   'node_modules/hidden/package.json': '{}',
   'node_modules/hidden/index.js': "Object.assign(exports, { id: 'hidden' });",
+  'node_modules/umd/package.json': '{}',
+  'node_modules/umd/index.js': `(function (factory) { factory(require, exports); })(
+    function (require, exports) { exports.id = require('./part').id; });`,
+  'node_modules/umd/part.js': "exports.id = 'part';",
   'node_modules/bare.js': "exports.id = 'bare';",
   'global/shared/tools.js': "exports.id = 'global';",
 };
@@ -34,6 +40,7 @@ const EQUAL: Record<string, string> = {
   'annotated.mjs': `import { mark, marks } from './lib/marks.mjs';
     /* @__PURE__ */ mark('pure'); export const work = () => marks;`,
   'without-manifest.cjs': "exports.work = () => [require('bare').id, require('shared/tools').id];",
+  'umd.mjs': "import umd from 'umd'; export const work = () => umd.id;",
   'late-default.cjs': "exports.work = async () => Object.keys((await import('placed')).default);",
 };
 
@@ -78,6 +85,19 @@ before(async () => {
 after(() => project.ground.close());
 
 for (const file of Object.keys(EQUAL)) test(`${file} runs as under Node`, () => assertEqual(all[file]!));
+
+test('under tsx, the name of a JavaScript file means the TypeScript beside it', async () => {
+  project.write({
+    'twin.mts': "import { id } from './lib/both.js'; export const work = () => id;",
+    'twin-main.mts': `import { connect } from 'mete'; import { work } from './twin.mts';
+      const cluster = await connect(); console.log(work(), await cluster.run(work)); await cluster.close();`,
+  });
+
+  const options = { cwd: project.directory, env: { ...process.env, METE_MASTER: project.cluster.master } };
+  const flags = ['--import', import.meta.resolve('tsx')];
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, 'twin-main.mts'], options);
+  assert.equal(stdout, 'TypeScript TypeScript\n');
+});
 
 for (const [file, [, value]] of Object.entries(ONLY_ON_AGENTS)) {
   test(`${file} still works on an agent`, () => {

@@ -37,7 +37,7 @@ function pathInText(message: string): string | undefined {
 
   const lines = message.split('\n').filter((line) => LACKS_PATH.test(line));
   const paths = lines.flatMap((line) => line.match(/(?<![\w.])\/[^\s'"`:]*[^\s'"`:.,;)]/g) ?? []);
-  return paths.find((one) => isOfProject(one) && existsSync(one));
+  return paths.map((one) => one.split(OWN_FOLDER).at(-1)!).find((one) => isOfProject(one) && existsSync(one));
 }
 
 /** Null if the error is about no such file. A file that this machine lacks, too, gives the same error here. */

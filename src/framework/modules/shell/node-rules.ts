@@ -4,13 +4,13 @@
  */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { ImportKind, OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
 import { compilesAsScript } from './code-loads.js';
 import { ADAPTER, adapterOf, expectsBabelDefault } from './node-interop.js';
 import { ImportResolver, requiredFile } from './node-resolver.js';
 import { hasModuleType, isCommonJs, packageOf } from './package-folders.js';
-import type { LoadedSource } from './typescript-configs.js';
+import { type LoadedSource, TYPESCRIPT } from './typescript-configs.js';
 
 const JAVASCRIPT = /\.[cm]?js$/;
 const BUNDLED = /\.(?:[cm]?js|json)$/;
@@ -57,6 +57,8 @@ export class NodeRules {
   async resolve(set: PluginBuild, given: OnResolveArgs): Promise<OnResolveResult | null> {
     const { path, kind, importer, resolveDir } = given;
     const isOwnQuestion = given.pluginData === OF_BUNDLER || given.namespace === ADAPTER;
+    const source = isOwnQuestion ? '' : this.sourceOfRunner(given);
+    if (source !== '') return { path: source };
     if (isOwnQuestion || !JAVASCRIPT.test(importer) || isBuiltin(path)) return null;
 
     const key = JSON.stringify([path, kind, resolveDir]);
@@ -77,6 +79,15 @@ export class NodeRules {
     if (!/\.c?js$/.test(file) || !existsSync(file) || !this.isScript(file)) return null;
 
     return expectsBabelDefault(importer, path, file) ? null : adapterOf(realpathSync(file), 'importedScript');
+  }
+
+  /** For `./a.js`, tsx takes `a.ts` even if both exist; esbuild only if `a.js` is missing. '' for all other requests. */
+  private sourceOfRunner({ path, importer, resolveDir }: OnResolveArgs): string {
+    if (this.program.ofRunner === undefined || !path.startsWith('.') || !JAVASCRIPT.test(path)) return '';
+    if (packageOf(importer) !== null || !existsSync(resolve(resolveDir, path))) return '';
+
+    const file = requiredFile(path, importer);
+    return TYPESCRIPT.test(file) && dirname(importer) === resolveDir ? file : '';
   }
 
   private requiredModule(file: string): OnResolveResult | null {

@@ -24,12 +24,13 @@ const NATIVE_TOOLS = /^(bindings|nan|node-addon-api|node-gyp-build.*|prebuild-in
 const PLATFORM_PACKAGE = /[-/](linux|darwin|win32)/;
 const IN_PACKAGE = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^.\\/][^\\/]*))[\\/]/;
 
-/** Code that knows its place, loads a module whose name is not a literal, or gives `require` another name. */
+/** Code that knows its place, loads a module whose name is not a literal, or gives `require` another name, as UMD does. */
 const PLACE_DEPENDENT = [
   /\b__(?:dir|file)name\b/,
   /\bimport\.meta\b(?!\??\.(?:env|hot|main)\b)/,
   /\bmodule\.(?:filename|paths?)\b/,
   /[\w$] ?= ?require[;,]/,
+  /\(require, ?exports(?:, ?module)?\)(?!\s*[{=])/,
   /\beval\(\s*['"]require['"]/,
   /(?<![\w$.])(?:require|import)\((?!\s*(?:(?:"[^"\n]*"|'[^'\n]*')\s*[,)]|\)))/,
 ];

@@ -19,6 +19,11 @@ function parentOf(entry: { readonly parentPath?: string; readonly path?: string 
   return entry.parentPath ?? entry.path;
 }
 
+/** The outermost part of a path that the agent lacks; the path itself if it exists. */
+function firstMissing(path: string): string {
+  return fs.existsSync(dirname(path)) ? path : firstMissing(dirname(path));
+}
+
 export class OwnCopies {
   constructor(
     private readonly ownFolder: string,
@@ -38,12 +43,20 @@ export class OwnCopies {
 
   /** For a recursive `mkdir`. It creates real folders where it may, since programs and native code see only those. */
   findTree(path: string): string | null {
-    let real = path;
-    let next = path;
-    for (; !fs.existsSync(real); real = dirname(real)) next = real;
-
-    const isWritable = orElse(() => fs.accessSync(real, fs.constants.W_OK) === undefined, false);
+    const next = firstMissing(path);
+    const isWritable = orElse(
+      () => fs.accessSync(fs.existsSync(next) ? next : dirname(next), fs.constants.W_OK) === undefined,
+      false,
+    );
     return isWritable || this.find(next) === null ? null : this.ownFolder + path;
+  }
+
+  /** Programs may create whole trees in `codeFolders`. Elsewhere, a missing path may be one of another machine. */
+  isCopyForPrograms(path: string, codeFolders: readonly string[]): boolean {
+    const isBesideCode = codeFolders.some((folder) => `${path}/`.startsWith(`${folder}/`));
+    if (isBesideCode) return this.find(path) !== null || this.find(firstMissing(path)) !== null;
+
+    return this.find(path) !== null && orElse(() => fs.statSync(this.ownFolder + path).isFile(), false);
   }
 
   /** The copy of a folder that the agent has, too; else null. */

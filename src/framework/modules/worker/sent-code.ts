@@ -99,6 +99,8 @@ export interface HookPlaces {
   readonly ownFolder: string;
   /** False: the agent has the own files at the same paths (real-or-copies.ts). */
   readonly usesCopies: boolean;
+  /** The folders of the own files and the placed modules on the client, from the longest. */
+  readonly codeFolders: readonly string[];
   readonly workingDirectory: string;
   /** The folders of the agent that stand for one of the client, from the innermost. */
   readonly folders: readonly (readonly [here: string, there: string])[];

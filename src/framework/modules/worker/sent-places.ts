@@ -116,7 +116,7 @@ class SentPlaces {
     return needsMirror ? this.buildMirror() + path : this.workingDirectory + path.slice(origin.length);
   }
 
-  get forHooks(): HookPlaces {
+  get forHooks(): Omit<HookPlaces, 'codeFolders'> {
     const { origin, ownFolder, usesCopies, workingDirectory } = this;
     const folders: [string, string][] = [[ownFolder, '']];
     if (origin !== undefined) folders.push([this.mirror, ''], [workingDirectory, origin]);
@@ -229,5 +229,7 @@ export function useSentPlaces(
       .map(([folder, name]) => join(dirname(ownFolder), 'node_modules', name, path.slice(folder.length)));
     return { place: find(url) ?? path, copies: usesCopies ? [ownFolder + path] : [], inPackages };
   }, packages.linked.length > 0);
-  return places.forHooks;
+
+  const codeFolders = new Set([...packages.ownFiles, ...packages.placedModules].map((path) => posix.dirname(path)));
+  return { ...places.forHooks, codeFolders: [...codeFolders].sort((a, b) => b.length - a.length) };
 }

@@ -2,7 +2,7 @@
 import type * as Programs from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, resolve } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { changeArguments, pathIn } from './change-arguments.js';
 import { linkPackages } from './link-trees.js';
@@ -14,6 +14,10 @@ import type { SentCopies } from './sent-copies.js';
 export const ENTRY = 'mete.entry';
 
 const EXTENSION = /(?:\/index)?\.js$/;
+/** What precedes a path in an argument or a line for a shell, and the characters that end it. */
+const PATH_START = String.raw`(?<=^|[\s'"=<>]|file://)`;
+const PATH_ENDS = String.raw`\s'";|&)<>`;
+const CD = /\bcd\s+(?:"([^"]+)"|'([^']+)'|([^\s;&]+))/;
 
 /** A program may have another working directory. */
 function forOthers(path: string): string {
@@ -59,29 +63,49 @@ class Starts {
   wordsOfProgram(given: Words, options: SpawnOptions | undefined): Words {
     const { settings } = this.demand;
     const directory = pathIn(options?.cwd);
-    const words = settings.usesCopies ? given.map((word) => this.withCopies(word, directory)) : given;
-    this.fetchImports(words, words.includes(this.flags[0]!));
+    const hasHooks = given.includes(this.flags[0]!);
+
+    const withScripts = settings.usesCopies ? given.map((word) => this.withScripts(word, directory)) : given;
+    const words = settings.usesCopies && !hasHooks ? withScripts.map((word) => this.withFolders(word)) : withScripts;
+    this.fetchImports(words, hasHooks);
 
     const copy = directory === null || withRealPaths(() => existsSync(directory)) ? '' : settings.ownFolder + directory;
     if (copy !== '' && existsSync(copy)) options!.cwd = forOthers(copy);
     return words;
   }
 
-  private withCopies(word: string, directory: string | null): string {
+  private withScripts(word: string, directory: string | null): string {
     const { settings, index } = this.demand;
     const folder = forOthers(settings.ownFolder);
     const path = directory === null ? '' : resolve(directory, word);
     if (index.ownFiles.includes(path)) return folder + path;
 
+    // In a folder that the agent has, a relative name would mean its old script.
+    const base = resolve(directory ?? '', CD.exec(word)?.slice(1).join('') ?? '');
+    const isReal = base !== process.cwd() && withRealPaths(() => existsSync(base));
+
     let text = word;
     for (const file of index.ownFiles) {
       const stem = file.replace(/\.js$/, '');
-      if (!text.includes(stem)) continue;
+      if (!text.includes(basename(stem))) continue;
 
-      const whole = String.raw`(?<=^|[\s'"=]|file://)(?:${escaped(file)}|${escaped(stem)})(?=$|[\s'";|&)])`;
-      text = text.replace(new RegExp(whole, 'g'), (found) => folder + found);
+      const near = isReal ? String.raw`|(?:\./)?${escaped(relative(base, file))}` : '';
+      const whole = `${PATH_START}(?:${escaped(file)}|${escaped(stem)}${near})(?![^${PATH_ENDS}])`;
+      text = text.replace(new RegExp(whole, 'g'), (found) => folder + (found === stem ? stem : file));
     }
     return text;
+  }
+
+  /** Gives a program without the hooks the files that `fs` uses. */
+  private withFolders(word: string): string {
+    const { ownFolder, codeFolders } = this.demand.settings;
+    // The name of a folder may have spaces.
+    const paths = new RegExp(`${PATH_START}(?:${[...codeFolders, '/'].map(escaped).join('|')})[^${PATH_ENDS}]*`, 'g');
+
+    return word.replace(paths, (path) => {
+      const isCopy = withRealPaths(() => this.copies.own!.isCopyForPrograms(path, codeFolders));
+      return isCopy ? forOthers(ownFolder) + path : path;
+    });
   }
 
   /** One download replaces many. Without the hooks, a script could not fetch at all. */
