@@ -14,8 +14,9 @@ import { timesText } from '../../src/charts/units.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
 import type { Change, Side } from '../../src/sim/report/regression.js';
 import { shiftAnswer, type ShiftedFigure } from '../../src/sim/report/shift-answer.js';
-import { type BusySide, medianOf, shiftOf, shiftText } from '../../src/sim/report/shift.js';
+import { medianOf, shiftOf, shiftText, type WhichSide, whichSide } from '../../src/sim/report/shift.js';
 import OWN_CLUSTER from '../allocator/own-cluster/scenario.js';
+import { WARM_UP_FLAG } from './cold-times.js';
 import { amountText } from './numbers.js';
 import { hasPhases, type Problem, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption, recordFaults, type RunRecord } from './record.js';
@@ -73,6 +74,8 @@ interface Step {
   readonly before: readonly Estimate[];
   readonly after: readonly Estimate[];
   readonly change: Change;
+  readonly cold: WhichSide;
+  readonly lowerBound: WhichSide;
   readonly format: (value: number) => string;
 }
 
@@ -80,7 +83,7 @@ interface Step {
 interface Pair {
   readonly title: string;
   readonly steps: readonly Step[];
-  readonly busy: BusySide;
+  readonly busy: WhichSide;
 }
 
 const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median }) => median);
@@ -88,11 +91,11 @@ const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median })
 /** Several runs are shown with the spread between them. */
 const summaryOf = (runs: readonly Estimate[]): Estimate => (runs.length === 1 ? runs[0]! : estimate([mediansOf(runs)]));
 
-function shifted({ change, format }: Step, { busy }: Pair, figures: number): ShiftedFigure {
+function shifted({ change, cold, lowerBound, format }: Step, { busy }: Pair, figures: number): ShiftedFigure {
   const { title, before, after } = change;
-  const shift = shiftOf({ ...change, busy }, figures);
+  const shift = shiftOf({ ...change, busy, cold, lowerBound }, figures);
   const runs = Math.min(before.length, after.length);
-  return { title, shift, before: medianOf(before), after: medianOf(after), runs, busy, format };
+  return { title, shift, before: medianOf(before), after: medianOf(after), runs, busy, cold, lowerBound, format };
 }
 
 function tableOf(pair: Pair, figures: number, terminal: TerminalSize): string {
@@ -143,17 +146,18 @@ function wasMostlyBusy(runs: readonly RunRecord[]): boolean {
   return runs.filter(({ warnings }) => warnings.includes(BUSY_WARNING)).length > runs.length / 2;
 }
 
-function busySideOf(earlier: readonly RunRecord[], later: readonly RunRecord[]): BusySide {
-  if (wasMostlyBusy(earlier)) return wasMostlyBusy(later) ? 'both' : 'before';
-  return wasMostlyBusy(later) ? 'after' : null;
+function hasLowerBound(runs: readonly RunRecord[], step: string): boolean {
+  return runs
+    .flatMap(({ measurements }) => measurements)
+    .some(({ metric, isLowerBound }) => metric === step && isLowerBound);
 }
 
 /** For people: the step, with the size that it ran at. A factor between cold times says little about warm ones. */
-function stepTitle(step: string, runs: readonly RunRecord[], problem: Problem | undefined): string {
-  const run = runs[0]!;
+function stepTitle(step: string, run: RunRecord, cold: WhichSide, problem: Problem | undefined): string {
   const size = sizeText(problem === undefined ? run.size : sizeOfStep(problem, run.size, step));
-  const isCold = runs.some((one) => isColdIn(one, step));
-  return `${isCold ? 'the cold times of ' : ''}"${step}" of ${run.problem} with ${labelOf(run)} at ${size}`;
+  const title = `"${step}" of ${run.problem} with ${labelOf(run)} at ${size}`;
+  if (cold === null) return title;
+  return cold === 'both' ? `the cold times of ${title}` : `${title} (cold in ${cold === 'before' ? 'A' : 'B'})`;
 }
 
 /** Each case and contender of a side, from the first record that has it. */
@@ -184,18 +188,22 @@ function onlyIn(side: Side<BenchRecord>, other: Side<BenchRecord>): string[] {
 function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, problem: Problem | undefined): Pair {
   const earlier = counterpartsIn(a, run);
   const later = counterpartsIn(b, run);
-  const busy = busySideOf(earlier, later);
+  const busy = whichSide(wasMostlyBusy(earlier), wasMostlyBusy(later));
 
   const steps = run.measurements.flatMap(({ metric: name }): Step[] => {
     const before = estimatesOf(earlier, name, problem);
     const after = estimatesOf(later, name, problem);
     if (after.length === 0) return [];
 
+    const isCold = (one: RunRecord): boolean => isColdIn(one, name);
+    const cold = whichSide(earlier.some(isCold), later.some(isCold));
+    const lowerBound = whichSide(hasLowerBound(earlier, name), hasLowerBound(later, name));
+
     const shortestBefore = shortestTimes(earlier, name, problem);
     const shortestAfter = shortestTimes(later, name, problem);
     const change: Change = {
       name: `${titleOf(run)}: ${name}`,
-      title: stepTitle(name, [...earlier, ...later], problem),
+      title: stepTitle(name, run, cold, problem),
       better: 'less',
       before: mediansOf(before),
       after: mediansOf(after),
@@ -203,7 +211,15 @@ function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, prob
       shortest: shortestBefore && shortestAfter && { before: shortestBefore, after: shortestAfter },
     };
     return [
-      { name, before, after, change, format: (value) => amountText(value, problem?.metrics[name]?.unit ?? 'ms') },
+      {
+        name,
+        before,
+        after,
+        change,
+        cold,
+        lowerBound,
+        format: (value) => amountText(value, problem?.metrics[name]?.unit ?? 'ms'),
+      },
     ];
   });
   return { title: titleOf(run), steps, busy };
@@ -242,8 +258,10 @@ export function compareRecords(
   const comparison = { changes, faults: faultsOf(a, b), doubts: [] };
 
   const figures = pairs.flatMap((pair) => pair.steps.map((step) => shifted(step, pair, changes.length)));
-  const answer = threshold === null ? shiftAnswer(figures, a.name, b.name) : gateAnswer(comparison, threshold);
-  printAnswer(answer, context);
+  const subject = counted(figures.length, 'measured step');
+  const answer = threshold === null ? shiftAnswer(figures, a.name, b.name, subject) : gateAnswer(comparison, threshold);
+  const advice = figures.some(({ cold }) => cold !== null) ? ` For warm times, run both with ${WARM_UP_FLAG}.` : '';
+  printAnswer(answer + advice, context);
 
   const conditions = [...conditionsOf('A', a, terminal.isTerminal), ...conditionsOf('B', b, terminal.isTerminal)];
   const additions = onlyIn(b, a).map((name) => `only B has ${name}`);

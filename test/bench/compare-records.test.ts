@@ -61,7 +61,7 @@ test('the answer comes first, and claims no difference that single runs or the n
     /^new is worse than old in "count" of toy with C\+\+ at 2 things \(1\.50×: 15 ms instead of 10 ms\)\.\n/,
   );
   assert.match(printed(runs(1), runs(0.5)), /^new is better than old/);
-  assert.match(printed(runs(1), runs(1.03)), /^new is equal to old within \d\d%, in 1 figure\.\n/);
+  assert.match(printed(runs(1), runs(1.03)), /^new is equal to old within \d\d% in 1 measured step\.\n/);
   assert.match(printed(timed(9, 10, 11), timed(19, 20, 21)), /^One run cannot tell new from old[^]*undecided$/);
   assert.match(
     printed(runs(1), runs(1.5), 0.2),
@@ -78,6 +78,27 @@ test('a doubling that the noise hides needs more runs, and a busy machine is nam
 
   const busy = runs(2).map((record) => recordOf([{ ...record.runs[0], warnings: [BUSY_WARNING] }]));
   assert.match(printed(runs(1), busy), /^More runs .* Other programs loaded the machine more during new;/);
+});
+
+test('equal medians of noisy runs are not given as the largest gap', () => {
+  const runs = (...times: number[]) => times.map((ms) => timed(ms));
+  assert.match(printed(runs(10, 10, 10), runs(5, 10, 20)), /^More runs .* So far, each gap is within 10%, but noise/);
+});
+
+test('cold times are not compared with warm ones, and a lower bound does not win', () => {
+  const marked = (ms: number, mark) => {
+    const run = runOf('native', 'small', [ms]);
+    return recordOf([{ ...run, measurements: [{ ...run.measurements[0], ...mark }] }]);
+  };
+  const cold = (ms: number) => marked(ms, { isCold: true });
+
+  assert.match(
+    printed(cold(100), timed(4)),
+    /^new cannot be compared with old, where old has cold times\. For warm times, run both with --warm-ups 6\.\n/,
+  );
+  assert.match(printed(cold(100), cold(4)), /^new is better than old in the cold times of .*--warm-ups 6/);
+  assert.match(printed(timed(4), cold(100), 0.2), /^The gate of 20% fails: .*\(cold in B\)/);
+  assert.match(printed(timed(100), marked(4, { isLowerBound: true })), /^new cannot be .* new has only lower bounds/);
 });
 
 test('cases are matched whatever the order of their keys', () => {

@@ -67,6 +67,12 @@ function isLowerBound({ verdict }: Step): boolean {
   return verdict !== undefined && (isLimited(verdict) ? isHindered(verdict) : verdict.distortion !== undefined);
 }
 
+/** Whether the master might have held a higher rate than a search or a growing rate has found. */
+export function isRateLowerBound(result: LoadResult): boolean {
+  const failed = firstFailure(result);
+  return failed === null || isLowerBound(failed);
+}
+
 /** Of a search or a growing rate. */
 function highestRateAnswer(result: LoadResult, limit: string): string {
   if (lacksSamples(result))

@@ -1,30 +1,56 @@
-/** What a comparison of load tests has found: its answer, the shift of each figure, and its page. */
+/** What a comparison of load tests has found: the shift of each figure, and its page. */
 import { timesText, valueText } from '../../charts/units.js';
 import type { Side } from '../report/regression.js';
 import type { BarChart, Bar, LineChart, Part, Report } from '../report/report.js';
-import { shiftAnswer, type ShiftedFigure } from '../report/shift-answer.js';
-import { medianOf, type Shift, shiftOf, shiftText } from '../report/shift.js';
-import { agentsText, faultOf } from './answer.js';
+import type { ShiftedFigure } from '../report/shift-answer.js';
+import { medianOf, type Shift, shiftOf, shiftText, type WhichSide, whichSide } from '../report/shift.js';
+import { faultOf, isRateLowerBound } from './answer.js';
 import { comparedRows, differences, faults, titleOf } from './comparison.js';
 import { FIGURE_NAMES, type FigureRow } from './figures.js';
+import { LATENCY_NAMES } from './histograms.js';
 import { pointsOf } from './load-report.js';
-import { busySideOf, isMainFigure, otherWork } from './regressions.js';
+import { heldRate } from './ramp.js';
+import { busySideOf, isMainFigure } from './regressions.js';
 import type { LoadResult } from './result.js';
-import { isLimited, OUTCOME_TEXTS } from './verdict.js';
 
 type Tests = Side<LoadResult>;
 
 export interface MedianRow extends FigureRow {
-  /** The answer and the gate are about these. */
+  /** The answer is about these, and so is the gate, apart from the time to recover. */
   readonly isMain: boolean;
   /** Of each side against the first; null if there is nothing to judge. */
   readonly shifts: readonly (Shift | null)[];
 }
 
-/** As `comparedRows`, with the median of each side's runs. */
+const RECOVERY = 'recoveryMs';
+
+/** From the kill of the master until the last part of the cluster is back; null without a kill. */
+export function recoveryMsOf({ marks }: LoadResult): number | null {
+  return marks.length < 2 ? null : marks.at(-1)!.atMs - marks[0]!.atMs;
+}
+
+function recoveryRows(results: readonly LoadResult[]): FigureRow[] {
+  const values = results.map(recoveryMsOf);
+  if (values.every((value) => value === null)) return [];
+  return [{ name: RECOVERY, title: 'time to recover', unit: 'ms', better: 'less', values }];
+}
+
+function isLowerBound(figure: string, result: LoadResult): boolean {
+  if (figure === 'heldRate') return heldRate(result) !== null && isRateLowerBound(result);
+  if (figure === RECOVERY) return faultOf(result) !== null;
+  return (result.unfinishedTasks ?? 0) > 0 && LATENCY_NAMES.some((name) => figure.startsWith(`${name}.`));
+}
+
+function lowerBoundSide(figure: string, baseline: Tests, side: Tests): WhichSide {
+  const hasBound = ({ runs }: Tests): boolean => runs.some(({ result }) => isLowerBound(figure, result));
+  return whichSide(hasBound(baseline), hasBound(side));
+}
+
+/** As `comparedRows`, with the time to recover, and the median of each side's runs. */
 export function medianRows(sides: readonly Tests[]): MedianRow[] {
   const all = sides.flatMap(({ runs }) => runs);
-  const rows = comparedRows(all.map(({ result }) => result));
+  const results = all.map(({ result }) => result);
+  const rows = [...comparedRows(results), ...recoveryRows(results)];
   const mainRows = rows.filter((row) => isMainFigure(row, all[0]!.result));
 
   return rows.map((row) => {
@@ -38,10 +64,10 @@ export function medianRows(sides: readonly Tests[]): MedianRow[] {
 
       // The other figures are extremes or small counts, which may differ by any factor between equal runs.
       if (!isMain && fewest === 1) return { kind: 'undecided' };
-      return shiftOf(
-        { better, before, after, busy: busySideOf(sides[0]!, sides[at]!) },
-        (isMain ? mainRows : rows).length,
-      );
+
+      const busy = busySideOf(sides[0]!, sides[at]!);
+      const lowerBound = lowerBoundSide(row.name, sides[0]!, sides[at]!);
+      return shiftOf({ better, before, after, busy, lowerBound }, (isMain ? mainRows : rows).length);
     });
     return { ...row, isMain, shifts, values: samples.map((own) => (own.length === 0 ? null : medianOf(own))) };
   });
@@ -57,11 +83,11 @@ export function oneSidedFigures(sides: readonly Tests[], rows: readonly MedianRo
   });
 }
 
-function mainFigures(sides: readonly Tests[], rows: readonly MedianRow[], side: number): ShiftedFigure[] {
+export function mainFigures(sides: readonly Tests[], rows: readonly MedianRow[], side: number): ShiftedFigure[] {
   const runs = Math.min(sides[0]!.runs.length, sides[side]!.runs.length);
   const busy = busySideOf(sides[0]!, sides[side]!);
 
-  return rows.flatMap(({ isMain, title, unit, values, shifts }) => {
+  return rows.flatMap(({ isMain, name, title, unit, values, shifts }) => {
     const shift = shifts[side] ?? null;
     if (!isMain || shift === null) return [];
     return {
@@ -71,38 +97,10 @@ function mainFigures(sides: readonly Tests[], rows: readonly MedianRow[], side: 
       after: values[side]!,
       runs,
       busy,
+      lowerBound: lowerBoundSide(name, sides[0]!, sides[side]!),
       format: (value: number) => valueText(value, unit),
     };
   });
-}
-
-/** The size of the tests, and what their figures alone would hide. */
-function reservations(sides: readonly Tests[]): string[] {
-  const ofSides = sides.flatMap(({ name, runs }) => {
-    const results = runs.map(({ result }) => result);
-    if (results.some((result) => faultOf(result) !== null)) return `A test of ${name} has failed or was interrupted.`;
-
-    const limits = results.flatMap(({ verdict }) =>
-      verdict !== undefined && isLimited(verdict) ? verdict.outcome : [],
-    );
-    const hasUnfinished = results.some(({ unfinishedTasks = 0 }) => unfinishedTasks > 0);
-    return [
-      ...(2 * limits.length > runs.length ? [`${name} was ${OUTCOME_TEXTS[limits[0]!]}.`] : []),
-      ...(hasUnfinished ? [`Some tasks of ${name} did not end, so its latencies are lower bounds.`] : []),
-    ];
-  });
-  const work =
-    otherWork(sides).length > 0 ? 'The workloads differ.' : `The tests had ${agentsText(sides[0]!.runs[0]!.result)}.`;
-  return [work, ...ofSides];
-}
-
-export function comparisonAnswer(sides: readonly Tests[]): string {
-  const [baseline, ...others] = sides;
-  if (others.length === 0) return `There is nothing to compare ${baseline!.name} with; give a second result.`;
-
-  const rows = medianRows(sides);
-  const answers = others.map(({ name }, at) => shiftAnswer(mainFigures(sides, rows, at + 1), baseline!.name, name));
-  return [...answers, ...reservations(sides)].join(' ');
 }
 
 const SHIFT_COLORS: Readonly<Record<Shift['kind'], Bar['color']>> = {

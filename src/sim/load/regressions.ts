@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { estimate } from '../report/estimate.js';
 import type { Change, Comparison, Side } from '../report/regression.js';
-import type { BusySide } from '../report/shift.js';
+import type { WhichSide } from '../report/shift.js';
 import { trimmedCount } from '../report/t-test.js';
 import { faultOf } from './answer.js';
 import { comparedRows } from './comparison.js';
@@ -126,7 +126,7 @@ function otherLoad({ runs }: Tests): number {
   return estimate([shares]).median;
 }
 
-export function busySideOf(baseline: Tests, side: Tests): BusySide {
+export function busySideOf(baseline: Tests, side: Tests): WhichSide {
   const before = otherLoad(baseline);
   const after = otherLoad(side);
   if (Math.abs(after - before) >= BUSIER_SHARE) return after > before ? 'after' : 'before';

@@ -7,14 +7,31 @@ export type Shift =
   | { readonly kind: 'better' | 'worse' }
   /** The sides differ by at most this share. */
   | { readonly kind: 'equal'; readonly bound: number }
-  | { readonly kind: 'undecided' };
+  /** With an obstacle, more runs of the same kind would not decide. */
+  | { readonly kind: 'undecided'; readonly obstacle?: 'lowerBound' | 'cold' };
 
-/** During which runs other programs loaded the machine: clearly more on one side, or on both. */
-export type BusySide = 'before' | 'after' | 'both' | null;
+/** The sides of which something is true. */
+export type WhichSide = 'before' | 'after' | 'both' | null;
 
-export interface Runs extends Pick<Change, 'better' | 'before' | 'after' | 'shortest'> {
-  readonly busy: BusySide;
+export function whichSide(before: boolean, after: boolean): WhichSide {
+  if (before) return after ? 'both' : 'before';
+  return after ? 'after' : null;
 }
+
+/** What limits the meaning of a figure, on each side. */
+export interface Conditions {
+  /** During which runs other programs loaded the machine: clearly more on one side, or on both. */
+  readonly busy: WhichSide;
+  /** The true values may be higher by any factor. */
+  readonly lowerBound?: WhichSide;
+  /** The times include V8's compilation of the code. */
+  readonly cold?: WhichSide;
+}
+
+export interface Runs extends Conditions, Pick<Change, 'better' | 'before' | 'after' | 'shortest'> {}
+
+/** On a loaded machine, fewer runs of equal code may differ by any factor. */
+export const LEAST_BUSY_RUNS = 3;
 
 export function medianOf(values: readonly number[]): number {
   return quantile(
@@ -37,12 +54,26 @@ function failsGate(runs: Runs, figures: number): boolean {
   return judgeChange({ ...runs, wasBusier: runs.busy === 'after' }, 0, figures).outcome === 'failed';
 }
 
+/** `figures` is the number of compared figures. */
+export function shiftOf(runs: Runs, figures: number): Shift {
+  const { better, before, after, busy, lowerBound = null, cold = null } = runs;
+  if (cold === 'before' || cold === 'after') return { kind: 'undecided', obstacle: 'cold' };
+
+  const isRandom = busy === 'both' && Math.min(before.length, after.length) < LEAST_BUSY_RUNS;
+  const shift: Shift = isRandom ? { kind: 'undecided' } : measuredShift(runs, figures);
+  if (lowerBound === null) return shift;
+
+  // A lower bound can only show that its side is the higher one.
+  const higher = (shift.kind === 'better') === (better === 'more') ? 'after' : 'before';
+  const isShown = (shift.kind === 'better' || shift.kind === 'worse') && lowerBound === higher;
+  return isShown ? shift : { kind: 'undecided', obstacle: 'lowerBound' };
+}
+
 /**
  * Gaps below `MIN_RATIO` count as none. A figure with a larger gap differs if it fails the gate, in either direction.
- * One with a smaller gap is equal if the runs rule out as much as a pass of the gate does. `figures` is the number of
- * compared figures.
+ * One with a smaller gap is equal if the runs rule out as much as a pass of the gate does.
  */
-export function shiftOf(runs: Runs, figures: number): Shift {
+function measuredShift(runs: Runs, figures: number): Shift {
   const { better, before, after, busy } = runs;
   const { mean } = differenceOf(before.map(logarithmOf), after.map(logarithmOf));
 

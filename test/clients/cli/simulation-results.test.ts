@@ -196,6 +196,14 @@ test('a load test counts the failures of a sorter since its start, also across a
   assert.equal(watch.sorters.roleSorter.failures, 3);
 });
 
+test('no wait of an answer exceeds the simulation, and alike policies are given with their range', async () => {
+  assert.match((await sim('two-resources')).err, /ended within 10 min.* at least 10 min at p99\./);
+  assert.match(
+    (await sim('two-resources', '--policy', 'drf,coarse,durations')).err,
+    /median wait is longest: 10 min, against 9\.02 min to 9\.3 min with the 2 other policies\./,
+  );
+});
+
 test('a simulation answers with its waits, or with the figures in which its runs differ', async () => {
   const starving = ['hdrf-starvation', '--until', '2mins', '--policy'];
   const { err } = await sim(...starving, 'drf,hdrf');

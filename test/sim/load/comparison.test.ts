@@ -5,7 +5,8 @@ import { comparisonText, resultText } from '../../../src/clients/cli/load/output
 import { setupOf, withWarmUpForTasks } from '../../../src/clients/cli/load/setup.js';
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import { loadAnswer } from '../../../src/sim/load/answer.js';
-import { comparisonAnswer, comparisonReport } from '../../../src/sim/load/comparison-report.js';
+import { comparisonAnswer, gateReservations } from '../../../src/sim/load/comparison-answer.js';
+import { comparisonReport } from '../../../src/sim/load/comparison-report.js';
 import { loadReport } from '../../../src/sim/load/load-report.js';
 import { reportPage } from '../../../src/sim/report/page.js';
 import type { Row } from '../../../src/sim/load/figures.js';
@@ -300,5 +301,49 @@ test('a comparison shows people names, what only one side has, and no color for 
     'b is worse than a in task latency p99 (2.00×: 20 ms instead of 10 ms). The tests had 100 agents.',
   );
   assert.match(reportPage(comparisonReport(several, '')), /<td class="bad">2\.00×, worse/);
-  assert.match(comparisonAnswer(sidesOf(usual, withParameters({ rate: 7 }))), /The workloads differ\.$/);
+});
+
+const thrice = (one: LoadResult) => [one, one, one];
+const answerOf = (before: LoadResult, after: LoadResult) => comparisonAnswer(sidesOf(thrice(before), thrice(after)));
+
+test('a lower bound neither wins nor gets a factor', () => {
+  const cut = (ms: number) => ({ ...withP99(ms), unfinishedTasks: 5 });
+  assert.match(answerOf(usual, cut(4)), /^b cannot be compared with a, where b has only lower bounds\./);
+  assert.match(answerOf(usual, cut(40)), /^b is worse than a in task latency p99 \(at least 40 ms instead of 10 ms\)/);
+  assert.match(answerOf(usual, { ...cut(4), problems: ['5 tasks are left'] }), /^A test of b has failed.*lower bounds/);
+
+  const limited = ramp(true, step(2000, {}), step(4000, { 'offerLatencyMs.p99': 250 }));
+  assert.match(answerOf(limited, ramp(false, step(1000, {}))), /^b cannot be compared with a/);
+});
+
+test('a slower recovery is in the answer, and the gate says that it does not judge it', () => {
+  const marksOf = (ms: number) => [
+    { atMs: 1000, text: 'master killed' },
+    { atMs: 1000 + ms, text: 'all agents have reconnected' },
+  ];
+  const [fast, slow] = [1000, 4000].map((ms) => ({ ...usual, marks: marksOf(ms) }));
+
+  assert.match(answerOf(fast, slow), /^b is worse than a in time to recover \(4\.00×: 4 s instead of 1 s\)/);
+  assert.match(gate(thrice(slow), thrice(fast)), /^0 passed/);
+  assert.deepEqual(gateReservations(sidesOf(fast, slow)), ['The gate does not judge the time to recover.']);
+});
+
+test('an answer says what is equal, and names a change in memory', () => {
+  assert.match(
+    answerOf(withP99(10, { masterRssBytes: 1e8 }), withP99(10, { masterRssBytes: 3e8 })),
+    /^b is equal to a within 10% in task latency p99\. The master of b took 300 MB of memory instead of 100 MB\./,
+  );
+});
+
+test('single runs on a loaded machine decide nothing', () => {
+  const loaded = sidesOf(withP99(10, { machineUse: 1 }), withP99(60, { machineUse: 1 }));
+  assert.match(comparisonAnswer(loaded), /^One run cannot tell b from a\..* loaded the machine on both sides/);
+});
+
+test('an answer names what was varied', () => {
+  assert.match(answerOf(usual, withParameters({ agents: 7 })), /The workloads differ: agents \(100 in a, 7 in b\)\.$/);
+  assert.match(
+    answerOf(usual, { ...usual, master: { ...usual.master, address: 'm:2', engine: 'typescript' } }),
+    /The tests had 100 agents\. The settings differ: engine \(native in a, typescript in b\)\.$/,
+  );
 });

@@ -26,7 +26,7 @@ function answerOf(factors: number[], noise: number, runs: number, laterRuns = ru
     const shift = shiftOf({ better: 'less', before, after, shortest, busy: null }, factors.length);
     return { title: 'p99', shift, before: medianOf(before), after: medianOf(after), runs, busy: null, format: String };
   });
-  return shiftAnswer(figures, 'old', 'new');
+  return shiftAnswer(figures, 'old', 'new', 'p99');
 }
 
 function shareOf(happens: () => boolean): number {
@@ -103,8 +103,21 @@ test('a better figure does not hide one that needs more runs', () => {
     return { title, shift: { kind }, before: 10, after, runs: 3, busy: null, format: String };
   };
   assert.equal(
-    shiftAnswer([figure('p50', 'better', 8), figure('p99', 'undecided', 20)], 'old', 'new'),
+    shiftAnswer([figure('p50', 'better', 8), figure('p99', 'undecided', 20)], 'old', 'new', 'latency'),
     'new is better than old in p50 (0.80×: 8 instead of 10). More runs are needed to tell new from old in 1 of 2 figures. ' +
       'The largest such gap so far is in p99 (2.00×: 20 instead of 10).',
   );
+});
+
+test('a lower bound shows only that its side is the higher one', () => {
+  const kindsOf = (lowerBound, better: 'less' | 'more' = 'less') =>
+    [5, 10, 20].map(
+      (value) =>
+        shiftOf({ better, before: [10, 10, 10], after: [value, value, value], busy: null, lowerBound }, 1).kind,
+    );
+
+  assert.deepEqual(kindsOf('after'), ['undecided', 'undecided', 'worse']);
+  assert.deepEqual(kindsOf('before'), ['better', 'undecided', 'undecided']);
+  assert.deepEqual(kindsOf('both'), ['undecided', 'undecided', 'undecided']);
+  assert.deepEqual(kindsOf('after', 'more'), ['undecided', 'undecided', 'better']);
 });

@@ -10,6 +10,7 @@ import { tenthOf } from '../../../sim/in-use/workload.js';
 import { demonstrateCycle } from './demo-cycle.js';
 import { demonstrateDrf } from './demo-drf.js';
 import { demonstrateInUse } from './demo-in-use.js';
+import { ROUGH_NOTE } from './demo-warm-run.js';
 import { ENGINE_SETTINGS, TRANSPORT_SETTINGS } from '../../../daemon/settings/common-settings.js';
 import { type ClientFlags, withClientFlags } from '../client-flags.js';
 import { printClusterVersions } from '../cluster-versions.js';
@@ -44,6 +45,7 @@ function demonstrate(flags: DemoFlags, context: CommandContext): void {
   const { agents, frameworks } = flags;
   out(`\nAllocation cycles: ${sizeText(flags)}; all offers are declined.\n`);
   out(demonstrateCycle(engines, { agents, frameworks }));
+  out(`\n${ROUGH_NOTE}`);
 }
 
 function count(text: string): number {

@@ -8,6 +8,7 @@ import { HierarchicalAllocator } from '../../../allocator/hierarchical-allocator
 import type { Offer } from '../../../allocator/model.js';
 import { parseResources } from '../../../resources/parse-text.js';
 import { formatTable } from '../table.js';
+import { fastestRun } from './demo-warm-run.js';
 
 const ROUNDS = 9;
 const TOTAL = 'cpus:24;mem:4096;disk:4096;ports:[31000-32000]';
@@ -74,7 +75,12 @@ export function demonstrateCycle(
   engines: readonly { name: string; factory: EngineFactory }[],
   size: CycleSize,
 ): string {
-  const results = engines.map(({ name, factory }) => measure(name, factory, size));
+  const results = engines.map(({ name, factory }) =>
+    fastestRun(
+      () => measure(name, factory, size),
+      ({ cyclesMs }) => median(cyclesMs),
+    ),
+  );
   for (const result of results) {
     if (result.digest !== results[0]!.digest) throw new Error(`${result.engine} and ${results[0]!.engine} differ`);
   }

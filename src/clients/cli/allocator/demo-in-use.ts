@@ -4,6 +4,7 @@ import { HierarchicalAllocator } from '../../../allocator/hierarchical-allocator
 import { type InUseResult, playInUse, totalMs } from '../../../sim/in-use/play.js';
 import type { InUseOptions } from '../../../sim/in-use/workload.js';
 import { formatTable } from '../table.js';
+import { fastestRun } from './demo-warm-run.js';
 
 function durationMsOf(step: () => void): number {
   const startMs = performance.now();
@@ -23,7 +24,13 @@ export function demonstrateInUse(
   engines: readonly { name: string; factory: EngineFactory }[],
   options: InUseOptions,
 ): string {
-  const results = engines.map(({ name, factory }) => ({ name, ...measure(factory, options) }));
+  const results = engines.map(({ name, factory }) => ({
+    name,
+    ...fastestRun(
+      () => measure(factory, options),
+      ({ meanRound }) => totalMs(meanRound),
+    ),
+  }));
   for (const { name, digest } of results) {
     if (digest !== results[0]!.digest) throw new Error(`${name} and ${results[0]!.name} differ`);
   }

@@ -3,7 +3,8 @@ import { errorMessage, invalid } from '../../../base/errors.js';
 import type { LoadConfiguration, TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
 import { loadAnswer } from '../../../sim/load/answer.js';
-import { comparisonAnswer, comparisonReport } from '../../../sim/load/comparison-report.js';
+import { comparisonAnswer, gateReservations } from '../../../sim/load/comparison-answer.js';
+import { comparisonReport } from '../../../sim/load/comparison-report.js';
 import { loadReport } from '../../../sim/load/load-report.js';
 import { parseObjective } from '../../../sim/load/objective.js';
 import { heldRate, lacksSamples } from '../../../sim/load/ramp.js';
@@ -141,7 +142,10 @@ export function compareLoads(
 
   const { out, terminal } = context;
   const comparison = compareWithFirst(sides);
-  const answer = threshold === undefined ? comparisonAnswer(sides) : gateAnswer(comparison, threshold);
+  const answer =
+    threshold === undefined
+      ? comparisonAnswer(sides)
+      : [gateAnswer(comparison, threshold), ...gateReservations(sides)].join(' ');
   printAnswer(answer, context);
   out(comparisonText(sides, terminal));
 

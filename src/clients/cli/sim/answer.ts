@@ -86,7 +86,9 @@ function contrastSentence({ claims, unit, better, values }: Contrast, labels: re
   const alike = order.slice(1, -1).filter(({ value }) => !isClear(value, best.value)).length;
   if (2 * alike >= order.length - 1) {
     const some = alike + 2 === order.length ? '' : `${alike + 1} of `;
-    const others = `about ${best.text} with ${some}the ${order.length - 1} other policies`;
+    const last = order[alike]!;
+    const range = last.text === best.text ? `about ${best.text}` : `${best.text} to ${last.text}`;
+    const others = `${range} with ${some}the ${order.length - 1} other policies`;
     return `With ${worst.label}, ${claims.worst}: ${worst.text}, against ${others}.`;
   }
 
@@ -102,7 +104,8 @@ function runAnswer({ submitted, open, makespanMs, waitingMs, used }: SimulationR
   const use =
     scarcest === undefined ? '' : `, with ${valueText(scarcest[1], 'share')} of the ${scarcest[0]} in use on average`;
 
-  const waits = ` A task waited ${open > 0 ? 'at least ' : ''}${spanText(waitingMs.p50)} in the median, and ${spanText(waitingMs.p99)} at p99.`;
+  const least = open > 0 ? 'at least ' : '';
+  const waits = ` A task waited ${least}${spanText(waitingMs.p50)} in the median, and ${least}${spanText(waitingMs.p99)} at p99.`;
   return `${ended} ${spanText(makespanMs)}${use}.${waitingMs.count === 0 ? '' : waits}`;
 }
 

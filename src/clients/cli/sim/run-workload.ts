@@ -43,6 +43,7 @@ import { isPlanned, type PlanFlags, simulatePlans } from './plans.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { comparePreemption } from './preemption.js';
 import { reportOf } from './report.js';
+import { withShownWaits } from './shown-waits.js';
 import { runLabel } from './run-labels.js';
 import { TaskRows } from './task-rows.js';
 import { printResults } from './output.js';
@@ -248,9 +249,10 @@ function simulatePolicies(
   const ofPreemption = noPreemption === undefined ? '' : `${preemptionAnswer(results[0]!, noPreemption[0]!)} `;
   const { untilMs } = options;
   const limit = untilMs === undefined ? '' : ` The simulation was limited to ${valueText(untilMs, 'ms')}.`;
-  const answer = ofPreemption + simulationAnswer(results) + limit;
+  const shown = results.map(withShownWaits);
+  const answer = ofPreemption + simulationAnswer(shown) + limit;
   printAnswer(answer, context);
-  context.out(printResults(workload, results, allNotes, context.terminal));
+  context.out(printResults(workload, context.terminal.isTerminal ? shown : results, allNotes, context.terminal));
   noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other], context.terminal)}`));
   for (const text of warnings) context.err(`mete: warning: ${text}`);
 
@@ -265,7 +267,7 @@ function simulatePolicies(
   }
   if (flags.html !== undefined) {
     const facts = { answer, engine: name, seed: options.seed, notes: [...warnings, ...allNotes] };
-    writeResult('--html', flags.html, [reportPage(reportOf(workload, results, facts))], context);
+    writeResult('--html', flags.html, [reportPage(reportOf(workload, shown, facts))], context);
   }
   return ExitCode.OK;
 }
