@@ -5,7 +5,7 @@ import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocato
 import { createRandom } from '../../src/base/random.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { seedCount } from '../seeds.js';
-import { castOf, play, textOf } from './demand-play.js';
+import { castOf, play, statedBy, textOf } from './demand-play.js';
 import { ENGINES } from './engines.js';
 
 const FILTERS = { refuseSeconds: 1 };
@@ -30,16 +30,19 @@ const ANSWERS = {
   },
 };
 
-function playSeed(engine, call, seed) {
+function playSeed(engine, call, seed, isPinned = false) {
   const random = createRandom(seed);
-  const habits = { isInOrder: call === 'recoverResources' };
+  const habits = { isInOrder: call === 'recoverResources', isPinned };
   const cast = castOf(random, habits);
   let allocator = new HierarchicalAllocator({ engine });
   let nowMs = 0;
   cast.agents.forEach((size, at) => allocator.addAgent({ id: `${at}`, total: resourcesOf(size) }));
-  cast.demands.forEach((demand, at) => allocator.addFramework({ id: `${at}`, roles: ['r'], demand: { r: demand } }));
+  statedBy(cast, String).forEach((demand, at) =>
+    allocator.addFramework({ id: `${at}`, roles: ['r'], demand: { r: demand } }),
+  );
 
   play(random, cast, habits, {
+    idOf: String,
     step() {
       if (random.chance(0.05)) {
         const snapshot = JSON.parse(JSON.stringify(allocator.snapshot()));
@@ -79,6 +82,56 @@ for (const [call, order] of [
     }
   });
 }
+
+test('all stated tasks start if requests of equal size are for different agents', () => {
+  for (let seed = 1; seed <= seedCount(200); seed++) {
+    const { factory } = ENGINES[seed % ENGINES.length];
+    assert.doesNotThrow(() => playSeed(factory, 'answerRows', seed, true), `seed ${seed}`);
+  }
+});
+
+/** Launches in the order of the requests, and answers the first offer after the next run. Returns the waiting tasks. */
+function playLate(agents, requests) {
+  const allocator = new HierarchicalAllocator({ engine: ENGINES[0].factory });
+  const demand = requests.map(([cpus, mem, count]) => ({ resources: { cpus, mem }, count }));
+  const waiting = demand.flatMap(({ resources, count }) => Array(count).fill(resourcesOf(resources)));
+  agents.forEach((cpus, at) => allocator.addAgent({ id: `${at}`, total: resourcesOf({ cpus, mem: 4096 }) }));
+  allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: demand } });
+
+  const open = [];
+  for (let second = 0; second < 10; second++) {
+    open.push(...allocator.run(second * 1000).offers);
+    for (const { agentId, resources } of open.splice(second === 0 ? 1 : 0)) {
+      let rest = resources;
+      for (const task of [...waiting]) {
+        if (rest.contains(task)) rest = rest.minus(waiting.splice(waiting.indexOf(task), 1)[0]);
+      }
+      allocator.recoverResources('f', agentId, 'r', rest, FILTERS);
+    }
+  }
+  assert.deepEqual(allocator.run(20_000).offers, []);
+  return waiting;
+}
+
+test('with recoverResources, no task is stranded by an offer that is answered after later ones', () => {
+  for (const [cpus, mem, count] of [
+    [3, 256, 1],
+    [1, 256, 2],
+    [2, 512, 1],
+  ]) {
+    assert.deepEqual(
+      playLate(
+        [3, 3],
+        [
+          [cpus, mem, count],
+          [3, 768, 1],
+        ],
+      ),
+      [],
+      `${count} of ${cpus} cpus`,
+    );
+  }
+});
 
 const LARGE = { cpus: 2, mem: 200 };
 const SMALL = { cpus: 1, mem: 100 };

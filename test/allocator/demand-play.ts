@@ -12,6 +12,7 @@ export interface Request {
   readonly resources: Size;
   readonly count: number;
   readonly durationMs?: number;
+  readonly agentId?: string;
 }
 
 export interface PlayedOffer extends Size {
@@ -26,17 +27,22 @@ export interface Stage<O extends PlayedOffer> {
   /** Launches tasks on offers of one agent, and returns for each task a function that ends it. */
   answer(offers: O[], tasks: Size[]): (() => void)[];
   restate(framework: number, demand: Request[], unanswered: O[]): void;
+  idOf(agent: number): string;
 }
 
 export interface Habits {
   /** Whether frameworks launch all that fits, in the order of their requests, and answer offers in their order. */
   readonly isInOrder: boolean;
   readonly mergesOffers?: boolean;
+  /** Whether requests have equal sizes, and some are for one agent. */
+  readonly isPinned?: boolean;
 }
 
 export interface Cast {
   readonly agents: Size[];
   readonly demands: Request[][];
+  /** The only agent of a task, by the `resources` of its request. */
+  readonly pins: Map<Size, number>;
 }
 
 /** Many sizes are multiples or sums of others, so that one offer fits different tasks exactly. */
@@ -52,7 +58,30 @@ function shuffled<T>(random: Random, items: readonly T[]): T[] {
   return keyed.sort((a, b) => a.key - b.key).map(({ item }) => item);
 }
 
-export function castOf(random: Random, { isInOrder }: Habits): Cast {
+function pinnedCast(random: Random): Cast {
+  const agents = Array.from({ length: random.whole(2, 4) }, () => ({ cpus: 8, mem: 3200 }));
+  const sizes = [random.pick(SIZES), random.pick(SIZES)];
+  const demand = Array.from({ length: random.whole(2, 5) }, () => {
+    return { resources: { ...sizes[random.chance(0.8) ? 0 : 1]! }, count: random.whole(1, 6) };
+  });
+  const pinned = demand.filter(() => random.chance(0.6));
+  const pins = new Map(pinned.map(({ resources }) => [resources, random.whole(0, agents.length - 1)]));
+  return { agents, demands: [demand], pins };
+}
+
+/** The demands of a cast, once its agents have ids. */
+export function statedBy({ demands, pins }: Cast, idOf: (agent: number) => string): Request[][] {
+  return demands.map((demand) => {
+    return demand.map((request) => {
+      const agent = pins.get(request.resources);
+      return agent === undefined ? request : { ...request, agentId: idOf(agent) };
+    });
+  });
+}
+
+export function castOf(random: Random, { isInOrder, isPinned = false }: Habits): Cast {
+  if (isPinned) return pinnedCast(random);
+
   const shapes = [random.pick(SHAPES), random.pick(SHAPES)];
   const hasDurations = !isInOrder && random.chance(0.25);
   const demands = Array.from({ length: random.whole(1, 3) }, () => {
@@ -62,7 +91,7 @@ export function castOf(random: Random, { isInOrder }: Habits): Cast {
       return { resources, count: random.whole(1, 12), ...duration };
     });
   });
-  return { agents: Array.from({ length: random.whole(1, 6) }, (_, at) => shapes[at % 2]!), demands };
+  return { agents: Array.from({ length: random.whole(1, 6) }, (_, at) => shapes[at % 2]!), demands, pins: new Map() };
 }
 
 function fits(size: Size, room: Size): boolean {
@@ -75,7 +104,8 @@ function add(room: Size, size: Size, sign: number): void {
 }
 
 export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: Habits, stage: Stage<O>): void {
-  const { isInOrder, mergesOffers = false } = habits;
+  const { isInOrder, mergesOffers = false, isPinned = false } = habits;
+  const suits = (size: Size, agent: number): boolean => (cast.pins.get(size) ?? agent) === agent;
   const waiting = cast.demands.map((demand) => demand.flatMap(({ resources, count }) => Array(count).fill(resources)));
   const free = cast.agents.map((size) => ({ ...size }));
   const delay = random.pick([0, 0, 1, 2]);
@@ -90,7 +120,7 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
 
     const tasks: Size[] = [];
     for (const size of isInOrder ? [...waiting[framework]!] : shuffled(random, waiting[framework]!)) {
-      if (!fits(size, room) || (isFickle && random.chance(0.8))) continue;
+      if (!fits(size, room) || !suits(size, agent) || (isFickle && random.chance(0.8))) continue;
       add(room, size, -1);
       add(free[agent]!, size, -1);
       waiting[framework]!.splice(waiting[framework]!.indexOf(size), 1);
@@ -106,7 +136,7 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
   };
 
   const restate = (framework: number): void => {
-    const demand = cast.demands[framework]!.map((request) => {
+    const demand = statedBy(cast, stage.idOf)[framework]!.map((request) => {
       return { ...request, count: waiting[framework]!.filter((size) => size === request.resources).length };
     });
     const unanswered = open.map(({ offer }) => offer).filter((offer) => offer.framework === framework);
@@ -117,6 +147,8 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
   /** Plays until no offer has come for a while. */
   const settle = (): void => {
     for (let quiet = 0, steps = 0; quiet < 5; steps++) {
+      // Among equal sizes, a finished request may be offered for as long as the task that it was confused with waits.
+      if (isPinned && steps >= 30 && waiting.flat().length > 0) return;
       assert.ok(steps < 200, 'the offers do not end');
       const isFickle = !isInOrder && steps < 3;
       step++;
@@ -137,12 +169,13 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
     }
   };
 
-  // The plan may keep room for a request with a duration, as long as tasks run.
+  // The plan may keep room for a request with a duration, as long as tasks run. A confused request
+  // shows only when its agent has room.
   const hasPlan = cast.demands.flat().some(({ durationMs }) => durationMs !== undefined);
   for (;;) {
     settle();
-    const stranded = waiting.flat().filter((size) => free.some((room) => fits(size, room)));
-    if (!hasPlan || running.length === 0) assert.deepEqual(stranded, [], 'tasks wait beside room');
+    const stranded = waiting.flat().filter((size) => free.some((room, at) => fits(size, room) && suits(size, at)));
+    if (!(hasPlan || isPinned) || running.length === 0) assert.deepEqual(stranded, [], 'tasks wait beside room');
     if (running.length === 0) break;
 
     const all = shuffled(random, running);

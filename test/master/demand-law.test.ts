@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRandom } from '../../src/base/random.js';
 import { resourcesFromMessages } from '../../src/resources/message-form.js';
-import { castOf, play, textOf } from '../allocator/demand-play.js';
+import { castOf, play, statedBy, textOf } from '../allocator/demand-play.js';
 import { seedCount } from '../seeds.js';
 import { resources, task, World } from './harness.js';
 
@@ -13,16 +13,18 @@ function executor(executorId, text) {
   return { executorId, command: { value: 'run' }, resources: resources(text) };
 }
 
-function playSeed(seed) {
+function playSeed(seed, isPinned = false) {
   const random = createRandom(seed);
-  const habits = { isInOrder: false, mergesOffers: random.chance(0.3) };
+  const habits = { isInOrder: false, mergesOffers: random.chance(0.3), isPinned };
   const cast = castOf(random, habits);
   const world = new World();
   const agents = cast.agents.map((size) => world.agent(textOf(size)));
-  const frameworks = cast.demands.map((demand) => world.framework({}, { demand: { '*': demand } }));
+  const idOf = (agent) => agents[agent].id;
+  const frameworks = statedBy(cast, idOf).map((demand) => world.framework({}, { demand: { '*': demand } }));
   let launched = 0;
 
   play(random, cast, habits, {
+    idOf,
     step() {
       world.advance(1000);
       return frameworks.flatMap((peer, framework) => {
@@ -54,6 +56,10 @@ function playSeed(seed) {
 
 test('all stated tasks start, in whatever order frameworks launch them', () => {
   for (let seed = 1; seed <= seedCount(100); seed++) assert.doesNotThrow(() => playSeed(seed), `seed ${seed}`);
+});
+
+test('all stated tasks start if requests of equal size are for different agents', () => {
+  for (let seed = 1; seed <= seedCount(60); seed++) assert.doesNotThrow(() => playSeed(seed, true), `seed ${seed}`);
 });
 
 function wantedBy(world, framework) {

@@ -11,6 +11,7 @@ interface Offered {
   /** Whether something came back of it, or of a later offer. */
   isAnswered: boolean;
   isRestDue: boolean;
+  hasRest: boolean;
 }
 
 const OFFERS = new WeakMap<OracleDemand, Offered[]>();
@@ -26,7 +27,8 @@ function needsInference(demand: OracleDemand, tasks: readonly number[]): boolean
 
 export function noteOffer(demand: OracleDemand, agentId: string, resources: Resources, tasks: number[]): void {
   const isInferred = !needsInference(demand, tasks);
-  offersOf(demand).push({ agentId, resources, tasks: [...tasks], isInferred, isAnswered: false, isRestDue: false });
+  const flags = { isInferred, isAnswered: false, isRestDue: false, hasRest: false };
+  offersOf(demand).push({ agentId, resources, tasks: [...tasks], ...flags });
 }
 
 /** Adds a grant to the latest offer of the agent. */
@@ -66,6 +68,11 @@ export function wantAgain(
   if (offer === undefined) return tasks;
 
   for (const earlier of offers.slice(0, offers.indexOf(offer) + 1)) earlier.isAnswered = true;
+  if (offer.isInferred) {
+    for (const later of offers.slice(offers.indexOf(offer) + 1)) {
+      if (needsInference(demand, later.tasks)) later.isInferred = false;
+    }
+  }
   if (offer === whole) {
     offers.splice(offers.indexOf(offer), 1);
     return tasks;
@@ -74,6 +81,7 @@ export function wantAgain(
   offer.resources = offer.resources.minus(resources);
   offer.tasks = offer.tasks.map((count, i) => count - tasks[i]!);
   offer.isRestDue = false;
+  offer.hasRest = true;
   if (needsInference(demand, offer.tasks)) offer.isInferred = false;
   return tasks;
 }
@@ -81,19 +89,32 @@ export function wantAgain(
 /** Before a run: plays a framework that launches in the order of its requests. Returns whether a count has changed. */
 export function inferLaunches(demand: OracleDemand, agents: ReadonlyMap<string, Agent>, heldBack: HeldBack): boolean {
   const offers = offersOf(demand).filter(({ isInferred }) => !isInferred);
-  const waiting = demand.map(({ wanted, surplus, gang }, i) => {
+  const all = demand.map(({ wanted, surplus, gang }, i) => {
     return gang ? 0 : offers.reduce((sum, { tasks }) => sum + tasks[i]!, wanted - surplus);
   });
 
-  const launches = offers.map((offer) => {
+  let waiting = all;
+  const usedUp = new Map<Offered, number[]>();
+  const launch = (offer: Offered, mayLeaveRest: boolean): void => {
     const { tasks, needed } = take(demand, agents.get(offer.agentId), offer.resources, (_, i) => waiting[i]!);
-    tasks.forEach((count, i) => (waiting[i]! -= count));
-
     const offered = offer.resources.lots.filter(isForTasks).reduce((sum, lot) => sum + countMilli(lot), 0);
     const isUsedUp = offered === [...needed.values()].reduce((sum, amount) => sum + amount, 0);
-    offer.isRestDue = !isUsedUp && !offer.isAnswered;
-    return isUsedUp ? tasks : offer.tasks;
-  });
+    if (isUsedUp) usedUp.set(offer, tasks);
+    if (isUsedUp || mayLeaveRest) waiting = waiting.map((count, i) => count - tasks[i]!);
+  };
+  for (const offer of offers) launch(offer, true);
+
+  // The framework has answered in another order. One round for each offer is enough.
+  if (offers.some((offer) => offer.isAnswered && !usedUp.has(offer))) {
+    waiting = all;
+    usedUp.clear();
+    for (const group of [offers.filter(({ hasRest }) => hasRest), offers]) {
+      for (const offer of group.flatMap(() => group)) if (!usedUp.has(offer)) launch(offer, false);
+    }
+  }
+
+  const launches = offers.map((offer) => usedUp.get(offer) ?? offer.tasks);
+  for (const offer of offers) offer.isRestDue = !usedUp.has(offer) && !offer.isAnswered;
 
   const changes = demand.map(() => 0);
   const isAnyRestDue = offers.some(({ isRestDue }) => isRestDue);

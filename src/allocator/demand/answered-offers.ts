@@ -5,9 +5,10 @@ import { amountsFor } from '../../resources/task-resources.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
+import { noteAmbiguous, overcounted, updateSpares } from './alike-requests.js';
 import { countTasks, isPlanned, setDeclined, takeTasks } from './demand.js';
 import { changeWanted, mostWanted } from './demand-changes.js';
-import { inferLater } from './inferred-launches.js';
+import { inferLater, noteReturn } from './inferred-launches.js';
 import { offeredTasksOf } from './new-offers.js';
 import type { CountedOffer } from './offered-tasks.js';
 
@@ -57,6 +58,7 @@ export function countAnswer(state: AllocatorState, client: Client, answer: Answe
 function countLaunches(state: AllocatorState, client: Client, { agentId, offers, launches, rests }: Answer): boolean {
   const offered = offeredTasksOf(state, client);
   offered.isReported = true;
+  offered.refutedSerial = Infinity;
   if (offered.uninferred.size > 0) offered.uninferred.clear();
 
   const cut = offered.demand.map(() => 0);
@@ -77,14 +79,17 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   const isLeftOver = (request: RequestRecord, index: number): boolean => {
     return changes[index]! > 0 && rests.some(({ resources }) => countTasks(request, amountsFor(resources), 1) > 0);
   };
-  if (offered.demand.some(isLeftOver)) noteDeclined(state, client);
+  const declined = offered.demand.flatMap((request, index) => (isLeftOver(request, index) ? [index] : []));
+  if (declined.length > 0) noteDeclined(state, client);
+  updateSpares(offered, state.agents.get(agentId), declined, changes);
   changeWanted(state, client, changes);
   return true;
 }
 
 /**
  * Returns the launched tasks by request, or null if one has no stated size. Among requests of equal size, those that
- * the offers were cut for come first. Tasks beyond the stated counts are ignored.
+ * the offers were cut for come first. Tasks beyond the stated counts are ignored, unless they show that earlier
+ * launches were of another request.
  */
 function tasksOfLaunches(
   { agents }: AllocatorState,
@@ -93,7 +98,8 @@ function tasksOfLaunches(
   launches: readonly Launch[],
   cut: readonly number[],
 ): number[] | null {
-  const { demand, launched } = client.offered!;
+  const offered = client.offered!;
+  const { demand, launched } = offered;
   const agent = agents.get(agentId);
   const tasks = demand.map(() => 0);
 
@@ -114,13 +120,17 @@ function tasksOfLaunches(
     if (matching.length === 0) return null;
 
     let left = count;
-    for (const limits of [cut, waiting]) {
-      for (const index of matching) {
+    const countFor = (requests: readonly number[], limits: readonly number[]): void => {
+      for (const index of requests) {
         const taken = Math.max(0, Math.min(left, Math.min(limits[index]!, waiting[index]!) - tasks[index]!));
         tasks[index]! += taken;
         left -= taken;
       }
-    }
+    };
+    noteAmbiguous(offered, matching);
+    countFor(matching, cut);
+    countFor(matching, waiting);
+    if (left > 0) countFor(overcounted(offered, matching), waiting);
   }
   return tasks;
 }
@@ -137,10 +147,14 @@ export function countReturn(state: AllocatorState, client: Client, agentId: stri
   }
 
   const counted = whole ?? findContaining(client, agentId, part);
-  offered.answeredSerial = Math.max(offered.answeredSerial, counted?.serial ?? -1);
+  if (counted !== undefined) noteReturn(state, client, counted);
   if (whole !== undefined) {
     offered.remove(whole);
-    if (changeWanted(state, client, whole.tasks)) noteDeclined(state, client);
+    const changes = [...whole.tasks];
+    const declined = [...changes.keys()].filter((index) => changes[index]! > 0);
+    updateSpares(offered, state.agents.get(agentId), declined, changes);
+    changeWanted(state, client, changes);
+    if (declined.length > 0) noteDeclined(state, client);
     return;
   }
 
@@ -150,6 +164,7 @@ export function countReturn(state: AllocatorState, client: Client, agentId: stri
   counted.value = { resources: counted.value.resources.minus(part.resources) };
   counted.tasks = counted.tasks.map((count, index) => count - returned[index]!);
   counted.isRestDue = false;
+  counted.hasRest = true;
   offered.isReported = false;
   inferLater(state, client, counted);
 }

@@ -28,7 +28,8 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
 /** The tasks of a request that would be wanted if no offer were open. REQUIRES: `client.offered` is set. */
 export function mostWanted({ offered, gang }: Client, index: number): number {
   const request = offered!.demand[index]!;
-  return request.count - offered!.launched[index]! - (gang?.request === request ? gang.heldTasks : 0);
+  const held = gang?.request === request ? gang.heldTasks : 0;
+  return request.count + offered!.spare[index]! - offered!.launched[index]! - held;
 }
 
 /**

@@ -10,14 +10,42 @@ import { isPlanned, takeTasks } from './demand.js';
 import { changeWanted } from './demand-changes.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 
-/** Lets the next run infer the launches on an offer, unless they are reported or can only be of one request. */
+/** False if the launches on an offer are reported, or can only be of one request. */
+function needsInference({ isReported, demand }: OfferedTasks<RequestRecord>, offer: CountedOffer): boolean {
+  if (isReported || demand.length < 2 || offer.planned !== undefined) return false;
+  return !demand.some(({ gang }, index) => gang === true && offer.tasks[index] !== 0);
+}
+
+/** Whether the next run infers the launches on an offer. */
+export function isUninferred(offered: OfferedTasks<RequestRecord>, offer: CountedOffer): boolean {
+  return offered.uninferred.has(offer) || (offer.serial > offered.refutedSerial && needsInference(offered, offer));
+}
+
+/** Lets the next run infer the launches on an offer, if that is needed. */
 export function inferLater(state: AllocatorState, client: Client, offer: CountedOffer): void {
   const offered = client.offered!;
-  if (offered.isReported || offered.demand.length < 2 || offer.planned !== undefined) return;
-  if (offered.demand.some(({ gang }, index) => gang === true && offer.tasks[index] !== 0)) return;
+  if (!needsInference(offered, offer)) return;
 
   offered.uninferred.add(offer);
   state.inferringClients.add(client);
+}
+
+/** Call it when something comes back of an offer. If that was taken for used up, later offers were misjudged too. */
+export function noteReturn(state: AllocatorState, client: Client, offer: CountedOffer): void {
+  const offered = client.offered!;
+  offered.answeredSerial = Math.max(offered.answeredSerial, offer.serial);
+  if (offered.isReported || offered.demand.length < 2 || offered.uninferred.has(offer)) return;
+
+  offered.refutedSerial = Math.min(offered.refutedSerial, offer.serial);
+  state.inferringClients.add(client);
+}
+
+/** Lets the next run infer the offers after a refuted one again. One search serves all returns since the last run. */
+function reopenRefuted(offered: OfferedTasks<RequestRecord>): void {
+  if (offered.refutedSerial === Infinity) return;
+
+  for (const offer of offered.all()) if (isUninferred(offered, offer)) offered.uninferred.add(offer);
+  offered.refutedSerial = Infinity;
 }
 
 /** Call it before a run. */
@@ -36,14 +64,19 @@ function byName(a: Client, b: Client): number {
 }
 
 function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<RequestRecord>): void {
+  reopenRefuted(offered);
   const offers = [...offered.uninferred].sort((a, b) => a.serial - b.serial);
   const waiting = offered.demand.map((_, index) => offered.balanceOf(index));
   for (const { tasks } of offers) tasks.forEach((count, index) => (waiting[index]! += count));
 
-  const inferred = offers.map((offer) => launchInOrder(state, offered, offer, waiting));
+  const isUnanswered = ({ serial }: CountedOffer): boolean => serial > offered.answeredSerial;
+  const left = [...waiting];
+  let inferred = offers.map((offer) => launchInOrder(state, offered, offer, left));
+  if (offers.some((offer, at) => inferred[at] === null && !isUnanswered(offer))) {
+    inferred = launchInAnyOrder(state, offered, offers, waiting);
+  }
 
   // A rest that has not come back shows that the framework has yet to answer. Until then, its offers keep their cuts.
-  const isUnanswered = ({ serial }: CountedOffer): boolean => serial > offered.answeredSerial;
   offers.forEach((offer, at) => (offer.isRestDue = inferred[at] === null && isUnanswered(offer)));
   const isWaiting = offers.some(({ isRestDue }) => isRestDue);
 
@@ -57,6 +90,35 @@ function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<R
     offered.uninferred.delete(offer);
   });
   changeWanted(state, client, changes);
+}
+
+/**
+ * For a framework that has not answered in the order of the offers. An offer's turn comes when the next tasks would use
+ * it up. Offers with a returned rest go first, because the others may still be unanswered.
+ */
+function launchInAnyOrder(
+  state: AllocatorState,
+  offered: OfferedTasks<RequestRecord>,
+  offers: readonly CountedOffer[],
+  tasks: readonly number[],
+): (number[] | null)[] {
+  const inferred = new Map<CountedOffer, number[]>();
+  let waiting = tasks;
+  for (const candidates of [offers.filter(({ hasRest }) => hasRest), offers]) {
+    let before = -1;
+    while (inferred.size > before) {
+      before = inferred.size;
+      for (const offer of candidates.filter((one) => !inferred.has(one))) {
+        const left = [...waiting];
+        const launched = launchInOrder(state, offered, offer, left);
+        if (launched === null) continue;
+
+        inferred.set(offer, launched);
+        waiting = left;
+      }
+    }
+  }
+  return offers.map((offer) => inferred.get(offer) ?? null);
 }
 
 /** Takes the tasks that fit into an offer from `waiting`. Returns them if they use up the offer, or else null. */

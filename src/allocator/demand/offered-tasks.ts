@@ -19,7 +19,13 @@ export interface CountedOffer {
   tasks: number[];
   /** Whether a framework that launches in the order of its requests has yet to return a rest of it. */
   isRestDue: boolean;
+  /** Whether a part of it has come back. */
+  hasRest: boolean;
 }
+
+/** Whether a launch could be of this request or of another, and whether its tasks were declined since. */
+export const DOUBTS = ['none', 'ambiguous', 'declined'] as const;
+export type Doubt = (typeof DOUBTS)[number];
 
 /** An agent's offers are searched for used ones whenever their number reaches a multiple of this. */
 const PRUNE_STEP = 64;
@@ -29,10 +35,16 @@ export class OfferedTasks<Request extends { readonly wanted: number }> {
   readonly launched: number[];
   /** By request: how many more tasks are offered than wait, because some were launched on other offers. */
   readonly surplus: number[];
+  /** By request (alike-requests.ts). */
+  readonly doubts: Doubt[];
+  /** By request: tasks that are offered beyond its count, because its launches may have been those of another. */
+  readonly spare: number[];
   /** The offers whose launches are neither reported nor inferred yet (inferred-launches.ts). */
   readonly uninferred = new Set<CountedOffer>();
   /** The serial number of the latest offer of which something came back. */
   answeredSerial = -1;
+  /** The serial number of the oldest offer that came back after its launches were inferred. */
+  refutedSerial = Infinity;
   private nextSerial = 0;
   private readonly byAgent = new Map<string, CountedOffer[]>();
   /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
@@ -46,10 +58,12 @@ export class OfferedTasks<Request extends { readonly wanted: number }> {
   ) {
     this.launched = demand.map(() => 0);
     this.surplus = demand.map(() => 0);
+    this.doubts = demand.map(() => 'none');
+    this.spare = demand.map(() => 0);
   }
 
   add(agentId: string, value: Value, tasks: number[], planned?: number): CountedOffer {
-    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks, isRestDue: false };
+    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks, isRestDue: false, hasRest: false };
     this.recent.push(offer);
     return offer;
   }

@@ -1,6 +1,7 @@
 /** Takes the offered and launched tasks of a stated demand into snapshots, and restores them. */
 import { invalid } from '../../base/errors.js';
 import { parseResourcesJson } from '../../resources/parse-json.js';
+import { isUninferred } from '../demand/inferred-launches.js';
 import { offeredTasksOf } from '../demand/new-offers.js';
 import type { OfferedTasks } from '../demand/offered-tasks.js';
 import type { Client, RequestRecord } from '../model.js';
@@ -8,18 +9,20 @@ import type { AllocatorState } from '../state.js';
 import type { OfferedSnapshot } from './snapshot-format.js';
 
 export function takeOffered(offered: OfferedTasks<RequestRecord>): OfferedSnapshot {
-  const { launched, surplus, isReported, uninferred, answeredSerial } = offered;
+  const { launched, surplus, doubts, spare, isReported, answeredSerial } = offered;
   const all = offered.all();
   const offers = all.map((offer) => ({
     agentId: offer.agentId,
     resources: offer.value.resources.toJSON(),
     tasks: [...offer.tasks],
     planned: offer.planned ?? null,
-    isUninferred: uninferred.has(offer),
+    isUninferred: isUninferred(offered, offer),
     isRestDue: offer.isRestDue,
+    hasRest: offer.hasRest,
   }));
   const answered = all.filter(({ serial }) => serial <= answeredSerial).length;
-  return { launched: [...launched], surplus: [...surplus], isReported, answered, offers };
+  const counts = { launched: [...launched], surplus: [...surplus], doubts: [...doubts], spare: [...spare] };
+  return { ...counts, isReported, answered, offers };
 }
 
 /** REQUIRES: the client's demand is restored. */
@@ -27,7 +30,7 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
   const { demand } = client;
   if (demand === null) return;
 
-  const lists = [from.launched, from.surplus, ...from.offers.map(({ tasks }) => tasks)];
+  const lists = [from.launched, from.surplus, from.doubts, from.spare, ...from.offers.map(({ tasks }) => tasks)];
   if (lists.some(({ length }) => length !== demand.length)) {
     throw invalid('offered', client.role.name, 'it does not have a count for each request', 'take a new snapshot');
   }
@@ -35,13 +38,17 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
   const offered = offeredTasksOf(state, client);
   offered.launched.splice(0, Infinity, ...from.launched);
   offered.surplus.splice(0, Infinity, ...from.surplus);
+  offered.doubts.splice(0, Infinity, ...from.doubts);
+  offered.spare.splice(0, Infinity, ...from.spare);
   offered.isReported = from.isReported;
   offered.answeredSerial = from.answered - 1;
 
-  for (const { agentId, resources, tasks, planned, isUninferred, isRestDue } of from.offers) {
+  for (const saved of from.offers) {
+    const { agentId, resources, tasks, planned, isRestDue, hasRest } = saved;
     const offer = offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
     offer.isRestDue = isRestDue;
-    if (isUninferred) offered.uninferred.add(offer);
+    offer.hasRest = hasRest;
+    if (saved.isUninferred) offered.uninferred.add(offer);
   }
   if (offered.uninferred.size > 0) state.inferringClients.add(client);
 }

@@ -18,6 +18,7 @@ import {
   checkTexts,
   checkWindow,
 } from '../checks/input-checks.js';
+import { DOUBTS } from '../demand/offered-tasks.js';
 import type { AllocatorSnapshot } from './snapshot-format.js';
 
 const checkMoment: Check = (field, value) => checkTime(field, value as number);
@@ -124,9 +125,15 @@ const checkInteger: Check = (field, value) => {
   if (!Number.isSafeInteger(value)) throw invalid(field, value, 'it is not an integer', 'take a new snapshot');
 };
 
+const checkDoubt: Check = (field, value) => {
+  if (!DOUBTS.some((doubt) => doubt === value)) throw invalid(field, value, 'it is unknown', 'take a new snapshot');
+};
+
 const checkOffered = objectOf({
   launched: listOf(checkCount),
   surplus: listOf(checkCount),
+  doubts: listOf(checkDoubt),
+  spare: listOf(checkCount),
   isReported: checkFlag,
   answered: checkCount,
   offers: listOf(
@@ -137,6 +144,7 @@ const checkOffered = objectOf({
       planned: orNull(checkPositive),
       isUninferred: checkFlag,
       isRestDue: checkFlag,
+      hasRest: checkFlag,
     }),
   ),
 });

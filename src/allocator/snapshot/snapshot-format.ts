@@ -1,6 +1,7 @@
 /**
  * The form of a snapshot: JSON values only.
  */
+import type { Doubt } from '../demand/offered-tasks.js';
 import type { Attribute } from '../../resources/attributes.js';
 import type { FaultDomain, InverseOfferResponse, RequestIdentity, Unavailability } from '../model.js';
 import type { QueueFields } from '../scheduler/requests/records.js';
@@ -54,6 +55,8 @@ export interface RequestSnapshot {
 export interface OfferedSnapshot {
   launched: number[];
   surplus: number[];
+  doubts: Doubt[];
+  spare: number[];
   isReported: boolean;
   /** How many of the offers are not newer than the latest one of which something came back. */
   answered: number;
@@ -65,6 +68,7 @@ export interface OfferedSnapshot {
     planned: number | null;
     isUninferred: boolean;
     isRestDue: boolean;
+    hasRest: boolean;
   }[];
 }
 
