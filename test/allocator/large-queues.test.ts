@@ -48,7 +48,8 @@ for (const [kind, stepMs] of [
 ]) {
   test(`a job behind many ${kind} ones is read without a forecast, and no earlier job loses its estimate`, (t) => {
     const { allocator, put } = clusterOf(t, AGENTS, 1);
-    const { queue, state } = allocator;
+    const { queue } = allocator;
+    const state = allocator.settledState();
     put('filler', AGENTS, 60_000);
     allocator.allocate(1000);
     for (let at = 0; at < JOBS; at++) put(`j${at}`, 1, 60_000 + at * stepMs);
