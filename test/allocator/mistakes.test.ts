@@ -67,7 +67,7 @@ for (const { name, factory } of ENGINES) {
     assert.equal(allocator.framework('f').demand.get('r')[0].wanted, 1);
   });
 
-  test(`a late run obeys a filter only if it ended less than an interval ago (${name})`, () => {
+  test(`a late run obeys a filter only if it ended at most an interval ago (${name})`, () => {
     const countsAt = (atMs) => {
       const { allocator, table } = offered();
       allocator.recoverRows(table, null, { refuseSeconds: 5 });
@@ -77,7 +77,7 @@ for (const { name, factory } of ENGINES) {
       const { offers, inverseOffers } = allocator.run(atMs);
       return [offers.length, inverseOffers.length];
     };
-    assert.deepEqual([5999, 6000, 60_000].map(countsAt), [
+    assert.deepEqual([6000, 6001, 60_000].map(countsAt), [
       [0, 0],
       [3, 1],
       [3, 1],

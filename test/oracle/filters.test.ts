@@ -42,8 +42,8 @@ test('oracle filters: a late run runs the due batch first, then expires younger 
   assert.equal(oracle.nextDeadlineMs(), 2999);
 });
 
-test('oracle filters: a run first expires the filters that ended an interval or more ago', () => {
-  for (const atMs of [2000, 60_000]) assert.deepEqual(lines(declined(0.5, 1000).run(atMs)), EVERYTHING);
+test('oracle filters: a run first expires the filters that ended more than an interval ago', () => {
+  for (const atMs of [2001, 60_000]) assert.deepEqual(lines(declined(0.5, 1000).run(atMs)), EVERYTHING);
 });
 
 test('oracle filters: zero seconds and an absent filter have no effect', () => {

@@ -57,10 +57,10 @@ export class OracleTimers {
     }
   }
 
-  /** Fires the timers of filters that have ended by this time. */
-  endFilters(byMs: number): void {
+  /** Fires the timers of filters that have ended before this time. */
+  endFilters(beforeMs: number): void {
     for (const timer of this.timers) {
-      if (timer.deadlineMs > byMs || (timer.purpose !== 'filter' && timer.purpose !== 'inverse filter')) continue;
+      if (timer.deadlineMs >= beforeMs || (timer.purpose !== 'filter' && timer.purpose !== 'inverse filter')) continue;
       this.cancel(timer);
       timer.act();
     }

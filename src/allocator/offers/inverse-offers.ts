@@ -30,9 +30,9 @@ export function makeInverseOffers(
   dueMs: number,
   generation: number,
 ): InverseOffer[] {
-  // A late run obeys no filter that ended an interval or more ago.
+  // A late run obeys no filter that ended more than an interval ago.
   const longAgoMs = state.clockMs - state.settings.allocationIntervalMs;
-  const due = longAgoMs < dueMs ? { dueMs, generation } : { dueMs: longAgoMs, generation: Infinity };
+  const due = longAgoMs <= dueMs ? { dueMs, generation } : { dueMs: longAgoMs, generation: -Infinity };
 
   const made: InverseOffer[] = [];
   const agents = [...state.inMaintenance].sort((a, b) => a.ordinal - b.ordinal);
