@@ -39,36 +39,41 @@ export function sendAllocation(state: MasterState, allocation: Allocation, effec
 }
 
 function sendRows(state: MasterState, rows: OfferColumns, effects: MasterEffect[]): void {
+  const agents = agentsOf(state, rows);
+  const receivers = receiversOf(state, rows);
+  const isSendable = (row: number): boolean => canSend(state, receivers[row]!, agents[row], rows, row);
+  const broken = brokenGangs(rows, isSendable);
+
   const byFramework = new Map<Framework, Offer[]>();
   const gangs = new Map<number, Gang>();
-  const broken = brokenGangs(state, rows);
-  const add = (parties: Parties, resources: Resources, row: number): void => {
-    let offers = byFramework.get(parties.framework);
-    if (offers === undefined) byFramework.set(parties.framework, (offers = []));
-    offers.push(makeOffer(state, parties, resources, rows, row, gangs));
+  const add = (row: number, resources: Resources): void => {
+    const receiver = receivers[row]!;
+    const { framework } = receiver;
+    if (receiver.offers === null) byFramework.set(framework, (receiver.offers = byFramework.get(framework) ?? []));
+    receiver.offers.push(makeOffer(state, receiver, agents[row]!, resources, rows, row, gangs));
   };
 
   // Put off new offers to frameworks that hold optimistic offers (`ofHolders`). Such a new offer may repeat resources
   // that its framework already has on offer, so `trimGrant` must trim it. The amount to trim depends on what the other
   // frameworks are offered, so their offers are made first.
-  const ofHolders: [Parties, number][] = [];
+  const ofHolders: number[] = [];
   const unsent: number[] = [];
   for (let row = 0; row < rows.count; row++) {
-    const parties = partiesOf(state, rows, row);
-    if (parties === null || broken.has(rows.gang(row))) unsent.push(row);
-    else if (parties.framework.optimisticOffers.size > 0 && !parties.isForDemand) ofHolders.push([parties, row]);
-    else add(parties, rows.resources(row), row);
+    if (!isSendable(row) || (broken.size > 0 && broken.has(rows.gang(row)))) unsent.push(row);
+    else if (receivers[row]!.isHolder) ofHolders.push(row);
+    else add(row, rows.resources(row));
   }
 
   if (unsent.length > 0) state.allocator.recoverRows(rows, unsent);
 
-  for (const [parties, row] of ofHolders) {
+  for (const row of ofHolders) {
+    const parties = { ...receivers[row]!, agent: agents[row]! };
     for (const fragment of fragmentsIn(state, parties, rows.resources(row)))
       rescindOptimistically(state, fragment, effects);
 
     const resources = trimGrant(state, parties, rows.resources(row));
     if (resources.isEmpty) unsent.push(row);
-    else add(parties, resources, row);
+    else add(row, resources);
   }
   if (ofHolders.length > 1) state.optimistic.mayExceedQuota = true;
   for (const row of unsent) noteUnsent(state, rows.frameworkId(row), rows.role(row));
@@ -85,62 +90,99 @@ function sendRows(state: MasterState, rows: OfferColumns, effects: MasterEffect[
   armOfferTimer(state, effects);
 }
 
-type Parties = Pick<Offer, 'framework' | 'agent' | 'role' | 'isForDemand'>;
+/** A framework in one role, to which a run has made offers. */
+interface Receiver extends Pick<Offer, 'framework' | 'role' | 'isForDemand'> {
+  /** Whether the new offers may overlap with its optimistic ones. */
+  readonly isHolder: boolean;
+  /** The new offers of the framework, in all its roles; null before this receiver's first. */
+  offers: Offer[] | null;
+}
 
-/** The framework and agent of an offer row (one offer in the allocator's result); null if it cannot be sent. */
-function partiesOf(state: MasterState, rows: OfferColumns, row: number): Parties | null {
-  const framework = state.frameworks.get(rows.frameworkId(row) as FrameworkId);
-  const agent = agentOf(state, rows, row);
-  if (framework?.active !== true || agent === undefined || !isOffered(agent) || hasMaxExecutors(state, agent))
-    return null;
+/** The receiver of each row; null if its framework cannot get offers. The rows of a client share theirs. */
+function receiversOf(state: MasterState, rows: OfferColumns): (Receiver | null)[] {
+  const byClient = new Map<number, Receiver | null>();
+  const receivers = new Array<Receiver | null>(rows.count);
+
+  for (let row = 0; row < rows.count; row++) {
+    const client = rows.clientNumbers[row]!;
+    let receiver = client < 0 ? undefined : byClient.get(client);
+    if (receiver === undefined) byClient.set(client, (receiver = receiverOf(state, rows, row)));
+    receivers[row] = receiver;
+  }
+  return receivers;
+}
+
+function receiverOf({ frameworks }: MasterState, rows: OfferColumns, row: number): Receiver | null {
+  const framework = frameworks.get(rows.frameworkId(row) as FrameworkId);
+  if (framework?.active !== true) return null;
+
+  const role = rows.role(row);
+  const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
+  return { framework, role, isForDemand, isHolder: !isForDemand && framework.optimisticOffers.size > 0, offers: null };
+}
+
+/**
+ * The agent of each row; undefined if it cannot be offered. This is a separate, short loop so that the CPU can overlap
+ * its cache misses. A number finds an agent faster than its id, but the scheduler's rows have only the id.
+ */
+function agentsOf({ agents, agentsByNumber }: MasterState, rows: OfferColumns): (Agent | undefined)[] {
+  const found = new Array<Agent | undefined>(rows.count);
+
+  for (let row = 0; row < rows.count; row++) {
+    const number = rows.agents[row]!;
+    const id = rows.agentIds[row] as AgentId;
+    while (agentsByNumber.length <= number) agentsByNumber.push(undefined);
+
+    const agent = number < 0 ? agents.get(id) : (agentsByNumber[number] ??= agents.get(id));
+    found[row] = agent !== undefined && isOffered(agent) ? agent : undefined;
+  }
+  return found;
+}
+
+function canSend(
+  state: MasterState,
+  receiver: Receiver | null,
+  agent: Agent | undefined,
+  rows: OfferColumns,
+  row: number,
+): boolean {
+  if (receiver === null || agent === undefined || hasMaxExecutors(state, agent)) return false;
 
   // Skip an agent that misses pings, unless the scheduler has planned this offer: it has already checked that.
-  const role = rows.role(row);
-  if (agent.pingTimeouts > 0 && rows.planned(row) === undefined && skipIfSilent(state, { framework, agent, role })) {
-    return null;
+  if (agent.pingTimeouts > 0 && rows.planned(row) === undefined && skipIfSilent(state, { ...receiver, agent })) {
+    return false;
   }
 
   // Make no new offers on an agent while an ACCEPT of an optimistic offer is waiting there. That ACCEPT waits until the
   // agent's other offers are answered, so new offers could delay it forever. Offers for stated demand are exempt,
   // because they are answered at once.
-  const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
   const { accepts } = state.optimistic;
-  const isAwaited = accepts.size > 0 && accepts.has(agent);
-  return isForDemand || !isAwaited ? { framework, agent, role, isForDemand } : null;
-}
-
-/** Finds the agent of a row by its number, which is faster than by its id. The scheduler's rows have only the id. */
-function agentOf({ agents, agentsByNumber }: MasterState, rows: OfferColumns, row: number): Agent | undefined {
-  const number = rows.agents[row]!;
-  const id = rows.agentIds[row] as AgentId;
-  if (number < 0) return agents.get(id);
-
-  while (agentsByNumber.length <= number) agentsByNumber.push(undefined);
-  return (agentsByNumber[number] ??= agents.get(id));
+  return receiver.isForDemand || accepts.size === 0 || !accepts.has(agent);
 }
 
 /** The gangs with at least one offer that cannot be sent. None of their offers may be sent. */
-function brokenGangs(state: MasterState, rows: OfferColumns): ReadonlySet<number | undefined> {
+function brokenGangs(rows: OfferColumns, isSendable: (row: number) => boolean): ReadonlySet<number | undefined> {
   const broken = new Set<number>();
   for (let row = 0; row < rows.count; row++) {
     const gang = rows.gang(row);
-    if (gang !== undefined && partiesOf(state, rows, row) === null) broken.add(gang);
+    if (gang !== undefined && !isSendable(row)) broken.add(gang);
   }
   return broken;
 }
 
 /** Whether an agent has reached its maximum number of executors. */
-export function hasMaxExecutors({ settings }: MasterState, { executors }: Agent): boolean {
+export function hasMaxExecutors({ settings }: MasterState, agent: Agent): boolean {
   const { maxExecutorsPerAgent } = settings;
   if (maxExecutorsPerAgent === undefined) return false;
   let running = 0;
-  for (const ofFramework of executors.values()) running += ofFramework.size;
+  for (const ofFramework of agent.executors.values()) running += ofFramework.size;
   return running >= maxExecutorsPerAgent;
 }
 
 function makeOffer(
   state: MasterState,
-  { framework, agent, role, isForDemand }: Parties,
+  { framework, role, isForDemand }: Receiver,
+  agent: Agent,
   resources: Resources,
   rows: OfferColumns,
   row: number,
