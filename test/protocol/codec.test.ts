@@ -287,3 +287,23 @@ test('a frame with one changed byte decodes like in msgpackr, or is rejected', (
     { numRuns: seedCount(2000) },
   );
 });
+
+test('lists of offer ids arrive unchanged, whatever their lengths and characters', () => {
+  const usual = fc.nat().map((serial) => `0b8f6c1e-52f7-4a3e-9d41-7c2f5e8a9b10-O${serial}`);
+  const other = fc.oneof(
+    fc.string({ minLength: 30, maxLength: 70, unit: 'binary-ascii' }),
+    fc.tuple(usual, fc.constantFrom('ü', '💾', '\ufeff')).map((parts) => parts.join('')),
+    fc.nat(300).map((length) => 'x'.repeat(length + 1)),
+  );
+  const lists = fc.tuple(fc.constantFrom(0, 3, 4, 20, 2000), usual, fc.array(other, { maxLength: 2 }));
+
+  fc.assert(
+    fc.property(lists, ([length, id, others]) => {
+      const offerIds = [...Array.from({ length }, (_, n) => `${id}${n}`), ...others] as never[];
+      const messages = [{ type: 'DECLINE', offerIds, filters: { refuseSeconds: 1 } } as const];
+      const frame = encodeFrame(messages);
+      assert.deepEqual(decodeFrame(frame), messages);
+      assert.throws(() => decodeFrame(frame.subarray(0, frame.length >> 1)), MeteError);
+    }),
+  );
+});

@@ -53,6 +53,19 @@ export interface ReadSchema {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+function decode(utf8: Uint8Array): string {
+  try {
+    return decoder.decode(utf8);
+  } catch {
+    throw NOT_CANONICAL;
+  }
+}
+
+/** Fewer texts are decoded faster one by one. */
+const FEW_SLICES = 4;
+/** Holds the bytes of `slices`. Longer lists are decoded one by one. */
+const SLICED = new Uint8Array(65_536);
+
 const NO_FIELDS: Fields = Object.freeze({});
 const NOTHING = new Uint8Array(0);
 
@@ -277,6 +290,37 @@ export class FrameReader {
     return text;
   }
 
+  /**
+   * Fills a list with the next texts, as slices of one string, which takes a third of the time. A slice keeps the whole
+   * string in memory, so this is only for texts that are soon dropped. Reads nothing and returns false unless they are
+   * several ASCII texts with a header of two bytes, as the ids of offers are.
+   */
+  slices(list: string[], most: number): boolean {
+    const { bytes, at: start } = this;
+    if (list.length < FEW_SLICES) return false;
+
+    let end = start;
+    for (let i = 0; i < list.length; i++) {
+      if (bytes[end] !== 0xd9 || !(bytes[end + 1]! <= Math.min(most, 127))) return false;
+      end += 2 + bytes[end + 1]!;
+    }
+    if (end > bytes.length || end - start > SLICED.length) return false;
+
+    // Without the first byte of each header, all is ASCII.
+    const copy = SLICED.subarray(0, end - start);
+    copy.set(bytes.subarray(start, end));
+    for (let at = 0; at < copy.length; at += 2 + copy[at + 1]!) copy[at] = 0;
+
+    const whole = decode(copy);
+    if (whole.length !== copy.length) return false;
+
+    for (let i = 0, at = 0; i < list.length; i++, at += 2 + copy[at + 1]!) {
+      list[i] = whole.slice(at + 2, at + 2 + copy[at + 1]!);
+    }
+    this.at = end;
+    return true;
+  }
+
   private shortText(start: number, end: number): string {
     const { bytes, now, textWords } = this;
     const length = end - start;
@@ -317,11 +361,7 @@ export class FrameReader {
   }
 
   private longText(start: number, end: number): string {
-    try {
-      return decoder.decode(this.bytes.subarray(start, end));
-    } catch {
-      throw NOT_CANONICAL;
-    }
+    return decode(this.bytes.subarray(start, end));
   }
 
   word(words: ReadonlySet<string>): string {

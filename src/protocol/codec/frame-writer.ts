@@ -17,6 +17,9 @@ const FIRST_ID = 0x40;
 const IDS = 64;
 /** Number of definitions cached between frames. */
 const KINDS = 4096;
+/** The words in a cache line. */
+const LINE_WORDS = 16;
+const MAX_SCHEMAS = 1024;
 /** Texts up to this length are encoded character by character. */
 const SHORT_TEXT = 64;
 
@@ -25,6 +28,8 @@ interface Kind {
   /** The encoded definition, without the id. */
   readonly definition: Uint8Array;
   readonly fields: number;
+  /** The mask of the optional fields that are present. */
+  readonly optional: number;
   /** The frame in which `id` is valid. */
   frame: number;
   id: number;
@@ -34,7 +39,7 @@ interface Kind {
   readonly sizes: number[];
 }
 
-const NO_KIND: Kind = { definition: new Uint8Array(0), fields: 0, frame: 0, id: 0, last: null, sizes: [] };
+const NO_KIND: Kind = { definition: new Uint8Array(0), fields: 0, optional: 0, frame: 0, id: 0, last: null, sizes: [] };
 
 const encoder = new TextEncoder();
 
@@ -46,6 +51,8 @@ export class FrameWriter {
   private frame = 0;
   private used = 0;
   private readonly kinds = new Map<number, Kind>();
+  /** The latest kind of each schema. The next object usually has the same. */
+  private readonly latestKinds = new Array<Kind | undefined>(MAX_SCHEMAS);
   private repeats = false;
   /** Size of the repeated values in this frame. */
   private repeatedBytes = 0;
@@ -53,6 +60,8 @@ export class FrameWriter {
   private repeated: Kind[] = [];
   /** The run that is being encoded, and the size of the frame before it. */
   private run: { readonly builder: RunBuilder; readonly offset: number } | null = null;
+  /** Keeps the compiler from removing the loads of `fetchRuns`. */
+  fetched = 0;
   /** The kind of the object whose header was written last. */
   kind = NO_KIND;
 
@@ -141,8 +150,8 @@ export class FrameWriter {
       return false;
     }
 
-    const key = optional * 1024 + schema;
-    const kind = this.kinds.get(key) ?? this.addKind(key, schema, optional);
+    const latest = this.latestKinds[schema];
+    const kind = latest?.optional === optional ? latest : this.findKind(schema, optional);
     this.kind = this.repeats ? kind : NO_KIND;
     if (kind.frame === this.frame) {
       this.reserve(1);
@@ -185,6 +194,18 @@ export class FrameWriter {
     return bytes;
   }
 
+  /**
+   * Loads the runs of a cache into the processor's cache. In a short loop over a list, these loads overlap; one by one,
+   * they take a third of the time for an offer. The runs of a cache are neighbours in their slab.
+   */
+  fetchRuns(cache: FieldCache | undefined, slot: number): void {
+    const words = cache?.[slot] as Int32Array | undefined;
+    if (words === undefined) return;
+
+    const start = cache![slot + 1] as number;
+    this.fetched ^= words[start]! ^ words[Math.min(start + 2 * LINE_WORDS, words.length - 1)]!;
+  }
+
   /** Writes a cached run. Writes nothing and returns false if the frame may lack ids for its records. */
   copyRun(cache: FieldCache, slot: number): boolean {
     const words = cache[slot] as Int32Array;
@@ -207,6 +228,11 @@ export class FrameWriter {
     }
   }
 
+  private findKind(schema: number, optional: number): Kind {
+    const key = optional * MAX_SCHEMAS + schema;
+    return (this.latestKinds[schema] = this.kinds.get(key) ?? this.addKind(key, schema, optional));
+  }
+
   private addKind(key: number, schema: number, optional: number): Kind {
     if (this.kinds.size >= KINDS) this.kinds.clear();
     // Encoded at the end of the frame and removed again; a new slab moves the frame.
@@ -215,7 +241,7 @@ export class FrameWriter {
     this.list(names.length);
     for (const name of names) this.text(name);
     const definition = this.takeSince(before).slice();
-    const kind: Kind = { definition, fields: names.length, frame: -1, id: 0, last: null, sizes: [] };
+    const kind: Kind = { definition, fields: names.length, optional, frame: -1, id: 0, last: null, sizes: [] };
     this.kinds.set(key, kind);
     return kind;
   }

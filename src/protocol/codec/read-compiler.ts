@@ -8,7 +8,8 @@ import { LazyFunctions } from '../schema/lazy-functions.js';
 import { offerId, taskId } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 
-const UNCACHED: ReadonlySet<Node> = new Set([nodeOf(taskId), nodeOf(offerId)]);
+const OFFER_ID = nodeOf(offerId) as Node & { readonly kind: 'text' };
+const UNCACHED: ReadonlySet<Node> = new Set([nodeOf(taskId), OFFER_ID]);
 
 /** An object schema; `first` has the type of a message. */
 interface Schema {
@@ -80,6 +81,7 @@ function body(node: Node, parts: Parts, first: string): string {
     case 'list':
       return `
   const n = r.list(${node.maxLength}), v = new Array(n);
+  ${node.item === OFFER_ID ? `if (r.slices(v, ${OFFER_ID.maxLength})) return v;` : ''}
   for (let i = 0; i < n; i++) v[i] = ${expression(node.item, parts)};
   return v;
 `;

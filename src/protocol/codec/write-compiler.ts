@@ -17,13 +17,20 @@ const MAX_OPTIONAL = 31;
 interface Parts {
   readonly functions: LazyFunctions<Write>;
   readonly names: Map<Node, string>;
+  /** The slot of the first run of each object with cached fields. */
+  readonly firstSlots: Map<readonly Field[], number>;
   /** The fields of each schema, by its number. */
   readonly schemas: { readonly required: readonly Field[]; readonly optional: readonly Field[] }[];
 }
 
 /** Returns one encoder for each node, in order, and the writer that they use. */
 export function compileWrites(nodes: readonly Node[]): { readonly writer: FrameWriter; readonly writes: Write[] } {
-  const parts: Parts = { functions: new LazyFunctions({ CACHE, SERIAL }), names: new Map(), schemas: [] };
+  const parts: Parts = {
+    functions: new LazyFunctions({ CACHE, SERIAL }),
+    names: new Map(),
+    firstSlots: new Map(),
+    schemas: [],
+  };
   const writes = nodes.map((node) => parts.functions.onDemand(() => functionFor(node, parts)));
   const writer = new FrameWriter((schema, mask) => {
     const { required, optional } = parts.schemas[schema]!;
@@ -46,10 +53,7 @@ function body(node: Node, parts: Parts): string {
     case 'object':
       return objectBody(node.fields, parts);
     case 'list':
-      return `
-  w.list(v.length);
-  for (let i = 0; i < v.length; i++) { const x = v[i]; ${statement(node.item, 'x', parts)} }
-`;
+      return listBody(node.item, parts);
     case 'map':
       return `
   const keys = Object.keys(v).filter((k) => v[k] !== undefined);
@@ -59,6 +63,13 @@ function body(node: Node, parts: Parts): string {
     default:
       return ` ${statement(node, 'v', parts)} `;
   }
+}
+
+function listBody(item: Node, parts: Parts): string {
+  const write = `for (let i = 0; i < v.length; i++) { const x = v[i]; ${statement(item, 'x', parts)} }`;
+  const slot = item.kind === 'object' ? parts.firstSlots.get(item.fields) : undefined;
+  const fetch = slot === undefined ? '' : `for (let i = 0; i < v.length; i++) w.fetchRuns(v[i][CACHE], ${slot});`;
+  return `\n  w.list(v.length);\n  ${fetch}\n  ${write}\n`;
 }
 
 function objectBody(fields: readonly Field[], parts: Parts): string {
@@ -79,16 +90,18 @@ function objectBody(fields: readonly Field[], parts: Parts): string {
   const head = [`const named = w.object(${schema}, m), k = w.kind, p = k.last;`];
   if (fields.some(({ caching }) => caching !== undefined)) head.push('const c = named ? undefined : v[CACHE];');
 
-  const writes = runsOf(inOrder).map((run) => cachedStatement(run[0]!, run.map(write).join(' ')));
+  const writes = runsOf(inOrder).map((run) => cachedStatement(run[0]!, run.map(write).join(' '), fields, parts));
   return ['', 'let m = 0;', ...reads, ...head, ...writes, 'w.endObject(k, v);', ''].join('\n  ');
 }
 
 /** Takes a field, or the run that it begins, from the object's cache `c`. `plain` encodes it without a cache. */
-function cachedStatement({ caching }: Field, plain: string): string {
+function cachedStatement({ caching }: Field, plain: string, fields: readonly Field[], parts: Parts): string {
   if (caching === 'numbered') return `if (c === undefined) { ${plain} } else w.numbered(c[0], v[SERIAL]);`;
   if (caching !== 'shared') return plain;
 
   const slot = takeSlots(RUN_SLOTS);
+  if (!parts.firstSlots.has(fields)) parts.firstSlots.set(fields, slot);
+
   return `if (c !== undefined && c[${slot}] === undefined) { w.beginRun(); ${plain} w.endRun(c, ${slot}); }
   if (c === undefined || !w.copyRun(c, ${slot})) { ${plain} }`;
 }
