@@ -144,7 +144,7 @@ export interface Flow {
   readonly freed: Set<AgentId>;
   /**
    * Whether a framework has newly become a holder. If so, the next freed resources go first to clients with work, among
-   * clients with equal shares. `offerFreed` in steps.ts explains why, and clears the flag.
+   * clients with equal shares. `offerFreed` in agenda.ts explains why, and clears the flag.
    */
   hasNewHolder: boolean;
   /** The declines since the latest cycle. */

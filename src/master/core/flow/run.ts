@@ -1,17 +1,17 @@
 /**
- * Runs the allocator under pacing: advances the clients' states, lets steps.ts direct the cycles, and plans the next.
+ * Runs the allocator under pacing: advances the clients' states, lets agenda.ts direct the cycles, and plans the next.
  */
 import type { OfferRows } from '../../../allocator/model.js';
 import type { Steer } from '../../../allocator/offers/steered-cycle.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
+import { runAgenda } from './agenda.js';
 import { protectAwaited } from './awaited.js';
 import { nextTimeout, transition } from './client-state.js';
 import { Events } from './events.js';
 import { creditNewAgents, noteSeenAll } from './recipients.js';
 import type { Recipient } from './records.js';
 import { continueRotations } from './rotations.js';
-import { runSteps } from './steps.js';
 import { pauseIfSplit } from './whole-events.js';
 
 /**
@@ -34,7 +34,7 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   const overtaken = protectAwaited(state, events);
 
   const steer: Steer = {
-    direct: (cycle) => runSteps({ state, events, cycle, isTick: isTick && cycle.isBatch, resumed, overtaken }),
+    direct: (cycle) => runAgenda({ state, events, cycle, isTick: isTick && cycle.isBatch, resumed, overtaken }),
     isShutOut: ({ room, overdraft }) => room === 0 && overdraft === 0,
   };
   flow.dueMs = Infinity;

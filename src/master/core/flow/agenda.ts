@@ -1,6 +1,6 @@
 /**
- * The steps of a master's allocation cycle: which agents are offered first, and when a client may get more offers than
- * pacing normally allows. In each step, the sorters decide who gets an agent.
+ * The agenda of a master's allocation cycle: which agents are offered first, and when a client may get more offers than
+ * pacing normally allows. In each item, the sorters decide who gets an agent.
  */
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
@@ -15,7 +15,7 @@ import type { Recipient } from './records.js';
 import { endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, sweepCluster } from './whole-events.js';
 
-/** What the steps of one cycle work on. */
+/** What the agenda of one cycle works on. */
 interface Context {
   readonly state: MasterState;
   readonly events: Events;
@@ -27,8 +27,8 @@ interface Context {
   readonly overtaken: readonly Recipient[];
 }
 
-/** The steps in their order. Each does nothing if it does not apply to the cycle. */
-const STEPS: readonly ((context: Context) => void)[] = [
+/** The items in their order. Each does nothing if it does not apply to the cycle. */
+const AGENDA: readonly ((context: Context) => void)[] = [
   offerWholeAfterPause,
   liftLimits,
   offerFreed,
@@ -42,8 +42,8 @@ const STEPS: readonly ((context: Context) => void)[] = [
   forgetChanges,
 ];
 
-export function runSteps(context: Context): void {
-  for (const step of STEPS) step(context);
+export function runAgenda(context: Context): void {
+  for (const item of AGENDA) item(context);
 }
 
 function isPaced({ flow }: MasterState): boolean {
