@@ -136,7 +136,7 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
   };
 
   const restate = (framework: number): void => {
-    const demand = statedBy(cast, (...parts) => stage.idOf(...parts))[framework]!.map((request) => {
+    const demand = statedBy(cast, (agent) => stage.idOf(agent))[framework]!.map((request) => {
       return { ...request, count: waiting[framework]!.filter((size) => size === request.resources).length };
     });
     const unanswered = open.map(({ offer }) => offer).filter((offer) => offer.framework === framework);
