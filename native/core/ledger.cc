@@ -98,7 +98,9 @@ void Ledger::hold(int client, int agent, Value value, double grants) {
 
   addToHolding(client, agent, value);
   count(client, agent, value, 1, grants);
-  setFree(agent, without(agent, free(agent).get(), value));
+
+  ValueRef rest = without(agent, free(agent).get(), value);
+  setFree(agent, std::move(rest));
 }
 
 METE_NOINLINE size_t Ledger::countHeld(std::span<Return> returns) {
@@ -293,6 +295,9 @@ void Ledger::setFree(int agent, ValueRef free) {
   if (withheld == nullptr) return agents_.setAvailable(agent, std::move(free));
 
   ValueRef offered = values_.minus(free.get(), withheld->wanted.get());
+
+  // Drop the old value first, so that the new one can reuse its cells, as in the twin.
+  withheld->kept = {};
   withheld->kept = values_.minus(free.get(), offered.get());
   agents_.setAvailable(agent, std::move(offered));
 }
