@@ -68,8 +68,8 @@ function body(node: Node, parts: Parts): string {
 function listBody(item: Node, parts: Parts): string {
   const write = `for (let i = 0; i < v.length; i++) { const x = v[i]; ${statement(item, 'x', parts)} }`;
   const slot = item.kind === 'object' ? parts.firstSlots.get(item.fields) : undefined;
-  const fetch = slot === undefined ? '' : `for (let i = 0; i < v.length; i++) w.fetchRuns(v[i][CACHE], ${slot});`;
-  return `\n  w.list(v.length);\n  ${fetch}\n  ${write}\n`;
+  const load = slot === undefined ? '' : `for (let i = 0; i < v.length; i++) w.fetchRuns(v[i][CACHE], ${slot});`;
+  return `\n  w.list(v.length);\n  ${load}\n  ${write}\n`;
 }
 
 function objectBody(fields: readonly Field[], parts: Parts): string {
