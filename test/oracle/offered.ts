@@ -1,4 +1,4 @@
-/** The offers of a stated demand, for a caller that reports no launches: what comes back, and what is inferred. */
+/** The offers of a stated demand, for a caller that reports no launches: returns, and inferred launches. */
 import type { Resources } from '../../src/resources/resources.js';
 import { type Agent, isForTasks, type OracleDemand, type OracleRequest, take } from './demand.js';
 import { countMilli } from './chop.js';

@@ -39,7 +39,7 @@ export interface Answer {
   readonly agentId: string;
   readonly offers: readonly OfferPart[];
   readonly launches: readonly Launch[];
-  /** What comes back of the offers. */
+  /** The unused resources of the offers. */
   readonly rests: readonly OfferPart[];
 }
 

@@ -30,7 +30,7 @@ export function inferLater(state: AllocatorState, client: Client, offer: Counted
   state.inferringClients.add(client);
 }
 
-/** Call it when something comes back of an offer. If that was taken for used up, later offers were misjudged too. */
+/** Call it when resources of an offer are returned. If it was inferred to be used up, later inferences are wrong. */
 export function noteReturn(state: AllocatorState, client: Client, offer: CountedOffer): void {
   const offered = client.offered!;
   offered.answeredSerial = Math.max(offered.answeredSerial, offer.serial);

@@ -65,7 +65,7 @@ function isAscending(rows: ArrayLike<number>): boolean {
   return true;
 }
 
-/** For a row that comes back a second time: throws, unless it is skipped because its agent or framework is gone. */
+/** For a row that is returned twice: throws, unless it is skipped because its agent or framework is gone. */
 export function checkObsolete({ state }: Returns, offers: OfferColumns, row: number): void {
   const isLive = state.agents.has(offers.agentId(row)) && state.frameworks.has(offers.frameworkId(row));
   if (isLive) throw returnedTwice(offers, row);

@@ -10,7 +10,7 @@ export interface ClientAddress {
 }
 
 const CONNECT_MS = 10_000;
-/** For `responseMs`: a paused client responds when it goes on. */
+/** For `responseMs`: a paused client responds when it resumes. */
 export const NO_TIMEOUT = 0;
 
 async function open({ url, ca }: ClientAddress, options: RequestOptions): Promise<ClientRequest> {

@@ -76,8 +76,8 @@ export function unadoptedText(state: ControllerState, job: Job): string {
   if (volumes.length > 0) parts.push(`the volumes ${listOf(left)} (see mete volume show)`);
   if (parts.length === 0) return '';
 
-  const rivals = own.filter(({ index }) => volumes.some((one) => one.index === index));
-  const used = rivals.map((one) => `${idOf(one)} on ${hostOf(state, one.agentId)}`);
+  const sameIndex = own.filter(({ index }) => volumes.some((one) => one.index === index));
+  const used = sameIndex.map((one) => `${idOf(one)} on ${hostOf(state, one.agentId)}`);
   const instead = used.length === 0 ? '' : `; it uses the volumes ${listOf(used)} instead`;
   return `from before the restore, it has not taken back ${parts.join(' and ')}${instead}`;
 }
