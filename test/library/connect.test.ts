@@ -67,7 +67,7 @@ test('a function that uses variables around it is refused at once, with their na
 
 test('limits of time and memory, and invalid options', async () => {
   await assert.rejects(cluster.run(wait, null, { timeout: '50ms' }), { code: 'TIMED_OUT' });
-  await assert.rejects(cluster.run(fill, 300, { memMb: 50 }), { code: 'LIMIT_EXCEEDED' });
+  await assert.rejects(cluster.run(fill, 300, { memMb: 50, timeout: '1m' }), { code: 'LIMIT_EXCEEDED' });
   await assert.rejects(cluster.run(square, 1, { timeout: 'soon' }), /timeout "soon"/);
   await assert.rejects(cluster.run(square, 1, { cpus: 0 }), /cpus 0/);
 });

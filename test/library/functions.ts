@@ -20,8 +20,12 @@ export async function wait(_value: unknown, context: RemoteContext): Promise<voi
   while (!context.cancelled) await new Promise((done) => setTimeout(done, 10));
 }
 
-export function fill(megabytes: number): number {
-  return Array.from({ length: megabytes }, () => new Uint8Array(2 ** 20).fill(1)).length;
+/** Keeps its memory until it is ended: the limit is polled, so a call that returns at once may not be measured. */
+export async function fill(megabytes: number, context: RemoteContext): Promise<number> {
+  const buffers = Array.from({ length: megabytes }, () => new Uint8Array(2 ** 20).fill(1));
+
+  await wait(null, context);
+  return buffers.length;
 }
 
 const times =
