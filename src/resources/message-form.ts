@@ -140,9 +140,10 @@ export function resourcesToMessages(resources: Resources, allocatedTo?: string):
   if (allocatedTo === undefined) return (lists.plain ??= messagesOf(resources.lots, undefined));
   if (lists.allocated !== null && lists.role === allocatedTo) return lists.allocated;
 
-  // A value that goes from role to role caches no list. Each would outlive the young generation, and never be used.
+  // A list is cached only when a role asks for the second time in a row. Most values with ports are sent once. Their
+  // lists would outlive the young generation, and V8 would then create all lists in the old one.
   const list = messagesOf(resources.lots, { role: allocatedTo });
-  lists.allocated = lists.role === null || lists.role === allocatedTo ? list : null;
+  lists.allocated = lists.role === allocatedTo ? list : null;
   lists.role = allocatedTo;
   return list;
 }

@@ -42,9 +42,12 @@ test('messages have the same content as the JSON format', () => {
   );
 });
 
-test('the message of a value and role is cached', () => {
+test('the message of a value and role is cached once it is asked for again', () => {
   const resources = Resources.of([scalar('cpus', 4), ranges('ports', [[1, 5]])]);
+  const first = resourcesToMessages(resources, 'eng');
   const list = resourcesToMessages(resources, 'eng');
+  assert.notEqual(list, first);
+  assert.deepEqual(list, first);
   assert.equal(resourcesToMessages(resources, 'eng'), list);
   assert.notEqual(resourcesToMessages(resources, 'ops'), list);
   assert.deepEqual(resourcesToMessages(resources)[0], { name: 'cpus', type: 'SCALAR', scalar: 4 });
