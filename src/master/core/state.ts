@@ -171,6 +171,8 @@ export interface Agent {
   hasTokens: boolean;
   /** Computed on first use. Reset it to null when `info` or `ip` changes. */
   offerFields: AgentFields | null;
+  /** The resources of the latest decline in the agent's rotation (flow/rotations.ts). */
+  lastDeclined: Resources;
 }
 
 /** What all offers of an agent have in common, and its encodings. */

@@ -11,7 +11,7 @@ import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { attributesFromMessages, resourcesFromMessages } from '../../../resources/message-form.js';
-import type { Resources } from '../../../resources/resources.js';
+import { Resources } from '../../../resources/resources.js';
 import { plainOf } from '../../../resources/transform.js';
 import { indexAddress } from './addresses.js';
 import { acceptsTasks, updateCondition } from './conditions.js';
@@ -87,6 +87,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     pingTimeouts: 0,
     offers: new AgentList(),
     offerFields: null,
+    lastDeclined: Resources.EMPTY,
     unavailability: null,
 
     info: withFields(call.agentInfo, { id }),

@@ -6,7 +6,6 @@ import { refuseMs } from '../../../allocator/offers/allocated-resources.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
 import { groupBy } from '../../../base/group-by.js';
 import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
-import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { filterEndMs } from '../offers/filters.js';
@@ -15,7 +14,7 @@ import type { Framework, MasterState, Offer } from '../state.js';
 import { transition } from './client-state.js';
 import { RESPONSE_MS } from './constants.js';
 import { chargeRation, isRationed } from './rations.js';
-import { passOn } from './rotations.js';
+import { addDecline, passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
 
 /**
@@ -26,14 +25,15 @@ export function noteFreed({ flow }: MasterState, agentId: AgentId): void {
   if (flow.recipients.size > 0) flow.freed.add(agentId);
 }
 
-export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Framework, resources: Resources): void {
+export function noteTask({ nowMs }: MasterState, framework: Framework, resources: Resources): void {
+  const history = framework.offerHistory;
   history.askedMs = nowMs;
   if (resources === history.latestTask) return;
 
   history.latestTask = resources;
-  const own = resources.scalarQuantities();
-  if (history.smallestTask !== null && containsQuantities(own, history.smallestTask)) return;
+  if (history.smallestTask !== null && fitsTask({ framework, resources })) return;
 
+  const own = resources.scalarQuantities();
   const common = [...(history.smallestTask ?? own)].filter(([name]) => own.has(name));
   history.smallestTask = new Map(common.map(([name, amount]) => [name, Math.min(amount, own.get(name)!)]));
 }
@@ -129,14 +129,13 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   offerHistory.refuseMs = refuseMs(filters);
 
   for (const offer of offers) {
-    const { role, agentId, resources } = offer;
-    const recipient = recipients.get(role);
+    const recipient = recipients.get(offer.role);
     if (recipient === undefined) continue;
 
     chargeRation(state, recipient, offer, untilMs);
     noteUnused(state, offer);
-    if (flow.first !== Infinity && isUsable(resources)) noteFilter(state, recipient, untilMs);
-    if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
+    if (flow.first !== Infinity && isUsable(offer.resources)) noteFilter(state, recipient, untilMs);
+    if (flow.passesOn) addDecline(state, recipient, offer, untilMs);
   }
 
   // Offer the declined agents to other clients right away. The exception is an offer for a stated demand that was

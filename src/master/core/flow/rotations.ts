@@ -45,6 +45,17 @@ export function passOn(state: MasterState, { framework, role }: Offer, agentIds:
   if (isInTheWay && state.allocatedMs < halfwayMs) flow.dueMs = Math.min(flow.dueMs, halfwayMs);
 }
 
+/**
+ * Keeps a decline for the next allocation cycle. The clients of a rotation decline equal resources, and their declines
+ * last until the rotation ends. They share one value, so that the copies die young.
+ */
+export function addDecline({ flow }: MasterState, recipient: Recipient, offer: Offer, untilMs: number): void {
+  const { agent, agentId, resources } = offer;
+  if (!agent.lastDeclined.equals(resources)) agent.lastDeclined = resources;
+
+  flow.declines.push({ recipient, agentId, resources: agent.lastDeclined, revivedMs: recipient.revivedMs, untilMs });
+}
+
 function isCurrent({ recipient, revivedMs }: Decline): boolean {
   return recipient.state !== 'removed' && recipient.revivedMs === revivedMs;
 }
