@@ -43,7 +43,7 @@ function commandAt(index: number): NonNullable<TaskInfo['command']> {
 
 function play(all: Runs, isShared: boolean, isWatched: boolean): { seen: unknown; withColumns: number } {
   const world = new World();
-  world.state.sendsColumns = isShared;
+  world.state.sendsFastForms = isShared;
   const agent = world.agent('cpus:20;mem:4096;ports:[31000-31001]');
   const framework = world.framework();
   if (isWatched) world.operator({ type: 'WATCH', watching: true });

@@ -84,7 +84,7 @@ test('only the exact id finds an offer', () => {
 
 test('encoded offers have the new attributes and address of an agent that has reregistered', () => {
   const world = new World();
-  world.state.sendsColumns = true;
+  world.state.sendsFastForms = true;
   const agent = world.agent();
   const framework = world.framework();
 

@@ -66,7 +66,7 @@ export function createMaster(config: MasterConfig): MasterState {
     weights: new Map(),
     quotas: new Map(),
     maintenance: noMaintenance(),
-    sendsColumns: false,
+    sendsFastForms: false,
     changes: null,
     endedTasks: null,
     reports: { unrequested: new Set(), requested: new Set(), received: new Map(), ofJobs: null, isTimerSet: false },

@@ -441,7 +441,7 @@ export interface MasterState {
    * Whether messages may have the forms that save the encoders time: equal launches in columns
    * (src/protocol/codec/columns.ts), and offers with a cache (src/protocol/schema/cached-fields.ts).
    */
-  sendsColumns: boolean;
+  sendsFastForms: boolean;
   /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
   /** Ended tasks that the shell (the I/O layer) has yet to write to the task history; null if the history is off. */

@@ -54,7 +54,7 @@ function messageOf(state: MasterState, offer: Offer, { resources, allocationInfo
   if (offer.gang !== null) message.gang = offer.gang.id;
   if (planned?.request !== undefined) message.request = planned.request;
 
-  if (state.sendsColumns) {
+  if (state.sendsFastForms) {
     message[CACHE] = cache;
     message[SERIAL] = offer.serial;
   }

@@ -75,7 +75,7 @@ export function launchEqual(
     taskAdded(state, task);
 
     const index = indices[at - from];
-    if (state.sendsColumns && addRow(message, tasks[at]!, index)) continue;
+    if (state.sendsFastForms && addRow(message, tasks[at]!, index)) continue;
     message = messageLike(message, tasks[at]!, index);
     toAgent(agent, message, effects);
   }
