@@ -52,6 +52,7 @@ export const SERVERS = [
   'clients/ui/jobs',
   'clients/ui/pages',
   'compat/credentials',
+  'compat/downgrade-after-restore',
   'compat/names',
   'compat/rolling-upgrade',
   'compat/secured-release',

@@ -226,6 +226,8 @@ export interface ServiceInstance {
   readonly hostname: string;
   /** Ports by name. */
   readonly ports: Readonly<Record<string, number>>;
+  /** Absent from masters before 0.7.0. */
+  readonly agent_id?: string;
 }
 
 /** The healthy instances of a service. */

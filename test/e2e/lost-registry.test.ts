@@ -1,18 +1,35 @@
 /** A master whose registry is new keeps the services of its agents. One without a work directory starts clean. */
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
+import { findProgram, ROOT } from '../../scripts/lib/process.mjs';
 import type { JobView, ListedService } from '../../src/protocol/job-responses.js';
-import { PORTABLE, startCluster } from './cluster.js';
-import { openGround, waitFor } from './ground.js';
+import { type Cluster, PORTABLE, startCluster } from './cluster.js';
+import { openGround, PROGRAM, waitFor } from './ground.js';
 
-async function startShop(t: TestContext, hasWorkDir: boolean) {
+const NO_JQ = findProgram(['jq']) === null && 'there is no jq on the PATH';
+
+/** Runs the manual's command that clears a test cluster. */
+async function clear({ ground, master }: Cluster): Promise<string> {
+  const page = await readFile(join(ROOT, 'docs', 'operate', 'backup.md'), 'utf8');
+  const command = /To clear a test cluster:\s+```sh\n(.+)/.exec(page)![1]!;
+
+  const bin = await mkdtemp(join(ground.directory, 'bin-'));
+  await symlink(PROGRAM, join(bin, 'mete'));
+
+  const env = { ...ground.clientEnvironment, PATH: `${bin}:${process.env['PATH']}`, METE_MASTER: master };
+  return (await promisify(execFile)('bash', ['-o', 'pipefail', '-c', command], { env })).stdout;
+}
+
+async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: readonly string[] = []) {
   const ground = await openGround();
   t.after(() => ground.close());
 
   const workDir = join(ground.directory, 'master');
-  const masterFlags = hasWorkDir ? ['--work-dir', workDir] : [];
+  const masterFlags = hasWorkDir ? ['--work-dir', workDir, ...flagsOfMaster] : [];
   const resources = 'cpus:2;mem:1024;disk:100;ports:[31000-31009]';
   const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources, masterFlags });
   const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
@@ -30,22 +47,30 @@ async function startShop(t: TestContext, hasWorkDir: boolean) {
       ground.start(['services', ...args, '--json', '--watch'], { env: { METE_MASTER: cluster.master } }),
     listed,
     runs: (): boolean => ground.processes().some(({ command }) => command.includes('sleep 987')),
+    /** Returns a function that restores the backup. */
+    backUp: async () => {
+      await mete('registry', 'backup', 'backup.json', '--work-dir', workDir);
+      const restore = () => mete('registry', 'restore', 'backup.json', '--force', '--work-dir', workDir);
+      return () => cluster.restartMaster(undefined, restore);
+    },
     loseRegistry: () => cluster.restartMaster(undefined, () => rm(workDir, { recursive: true, force: true })),
   };
 }
 
-test('a new registry never lists a service without its instance, and one command deletes all', async (t) => {
-  const { mete, listed, runs, loseRegistry } = await startShop(t, true);
-  const before = await listed();
+test(
+  'a new registry never lists a service without its instance, and one command deletes all',
+  { skip: NO_JQ },
+  async (t) => {
+    const { cluster, listed, runs, loseRegistry } = await startShop(t, true);
+    const before = await listed();
 
-  await loseRegistry();
-  assert.deepEqual(await listed(), before);
+    await loseRegistry();
+    assert.deepEqual(await listed(), before);
 
-  const rows = (await mete('jobs')).trim().split('\n').slice(1);
-  const names = rows.map((row) => row.split('\t')[0]!);
-  assert.match(await mete('delete', '--volumes', ...names), /deleted the volume of shop.0\ndeleted job shop/);
-  assert.equal(runs(), false);
-});
+    assert.match(await clear(cluster), /deleted the volume of shop.0\ndeleted job shop/);
+    assert.equal(runs(), false);
+  },
+);
 
 test('the service of an agent that reports after a first job has its output, and can be stopped', async (t) => {
   const { cluster, mete, listed, runs, loseRegistry } = await startShop(t, true);
@@ -99,6 +124,7 @@ test('a watch keeps the instances of an agent that a new registry has not heard 
 
   child.kill('SIGSTOP');
   await loseRegistry();
+  await cluster.addAgent(); // on the same host
   await waitFor('the new master', () => watches.every((one) => one.output.stderr.includes('connected to the master')));
   child.kill('SIGCONT');
   await waitFor('the service', async () => (await listed().catch(() => [])).length === 1);
@@ -106,6 +132,53 @@ test('a watch keeps the instances of an agent that a new registry has not heard 
 
   await mete('stop', 'shop');
   await waitFor('lists without it', () => lines().every((all) => !all.at(-1)!.includes('shop.0')));
+});
+
+test(
+  'the command that clears a cluster deletes unlisted volumes, and then has nothing to do',
+  { skip: NO_JQ },
+  async (t) => {
+    const { cluster, mete, loseRegistry } = await startShop(t, true);
+    const missing = async () => (await cluster.ask<{ missing?: string[] }>('/jobs')).missing;
+    await mete('stop', 'shop');
+
+    await loseRegistry();
+    await waitFor('the volume', async () => (await missing())?.join() === 'shop');
+    assert.equal(await clear(cluster), 'deleted the volume of shop.0\n');
+
+    await waitFor('its end', async () => (await missing()) === undefined);
+    assert.equal(await clear(cluster), '');
+  },
+);
+
+test('the first list of all services after a restore has those that the backup lacks', async (t) => {
+  const { cluster, mete, backUp } = await startShop(t, true);
+  const restore = await backUp();
+  await mete('run', '--name', 'later', '--restart', 'always', '--port', 'http', '--', 'sleep', '600');
+  await mete('wait', 'later');
+  const before = await cluster.ask('/services');
+
+  await restore();
+  assert.deepEqual(await cluster.ask('/services'), before);
+});
+
+test('the task of a job that was deleted before the backup ends when its agent returns', async (t) => {
+  const pings = ['--agent-ping-timeout', '2secs', '--max-agent-ping-timeouts', '2'];
+  const { cluster, mete, backUp } = await startShop(t, true, pings);
+  const { child } = cluster.agents[0]!.running;
+  const runs = (): boolean => cluster.ground.processes().some(({ command }) => command.includes('sleep 984'));
+  await mete('run', '--name', 'web', '--restart', 'always', '--', 'sleep', '984');
+  await waitFor('its instance', runs);
+
+  child.kill('SIGSTOP');
+  await waitFor('the loss of the agent', async () => (await cluster.state()).unreachable_slaves === 1);
+  await mete('delete', 'web');
+  const restore = await backUp();
+  await restore();
+  child.kill('SIGCONT');
+
+  await waitFor('the end of the instance', () => !runs());
+  assert.doesNotMatch(await mete('jobs'), /^web\t/m);
 });
 
 test('the jobs of a master without a work directory end with it', async (t) => {

@@ -100,7 +100,10 @@ function startJobController(
     if (!process.alive) return;
     if (isUnsettled && findings!.isSettled) {
       isUnsettled = false;
-      registrar.store([{ type: 'AMEND_JOB_RESTORE', fields: { settled: true } }], () => undefined);
+      registrar.store(
+        [{ type: 'SET_JOB_RESTORE', restore: { atMs: findings!.restoredMs, settled: true } }],
+        () => undefined,
+      );
     }
     reportAgents(false);
     common.world.schedule(common.world.nowMs + AGENT_POLL_MS, poll);

@@ -101,6 +101,7 @@ export function createController(options: ControllerOptions): ControllerState {
     },
     usedNumber: 0,
     forgotten: [],
+    deletedJobs: [],
     followers: new Map(),
     progressed: new Set(),
     uncheckedFollowers: new Set(),

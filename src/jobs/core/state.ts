@@ -17,6 +17,7 @@ import {
   type StoredVersion,
   type StoredVolume,
 } from '../../protocol/stored/jobs.js';
+import type { DeletedJob } from '../../protocol/stored/late-agents.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
@@ -221,6 +222,8 @@ export interface ControllerState {
   usedNumber: number;
   /** Jobs that were removed since the last write, as they were before. */
   readonly forgotten: RemovedJob[];
+  /** For the next write (restore/deletions.ts). */
+  readonly deletedJobs: DeletedJob[];
   /** The jobs that name a job in `after` or `afterInstances`, by its name. */
   readonly followers: Map<string, Set<Job>>;
   /** Instances of jobs with followers that have started or ended in this event. */

@@ -367,8 +367,12 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
 /** The healthy instances, and the silent ones of an outage. A new leader knows them at once, from the registry. */
 export function viewService({ stored, instances }: Job): ServiceView {
   const listed = [...instances.values()].flatMap(({ index, task, silent }) => {
-    if (task?.isHealthy === true && task.address !== null) return [{ index, task_id: task.id, ...task.address }];
-    return silent?.listed === true ? [{ index, task_id: silent.taskId, ...silent.address }] : [];
+    if (task?.isHealthy === true && task.address !== null) {
+      return [{ index, task_id: task.id, ...task.address, agent_id: task.agentId }];
+    }
+    if (silent?.listed !== true) return [];
+
+    return [{ index, task_id: silent.taskId, ...silent.address, agent_id: silent.agentId }];
   });
   return { name: stored.spec.name, instances: listed.sort((a, b) => a.index - b.index) };
 }

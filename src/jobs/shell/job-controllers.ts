@@ -69,8 +69,8 @@ export interface JobControllers {
   readonly catchingUp: Promise<void> | null;
   /** The same for the list of services, which is also incomplete in the first seconds of a new registry. */
   awaitServices(): Promise<void> | null;
-  /** After the loss or restore of a registry, only the instances on these hosts are known; null at other times. */
-  reportedHosts(): string[] | null;
+  /** After the loss or restore of a registry, only the instances on these agents are known; null at other times. */
+  reportedAgents(): string[] | null;
   /** The last restore, as the registry has it. */
   readonly restore: StoredRestore | undefined;
   find(name: string): FoundJob | undefined;
@@ -156,8 +156,8 @@ class Controllers implements JobControllers {
     return this.restoreDriver.awaitServices();
   }
 
-  reportedHosts(): string[] | null {
-    return this.restoreDriver.reportedHosts();
+  reportedAgents(): string[] | null {
+    return this.restoreDriver.reportedAgents();
   }
 
   get policy(): JobPolicy {

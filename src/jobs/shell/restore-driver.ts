@@ -81,12 +81,15 @@ export class RestoreDriver {
   }
 
   /** The next leader reads the evidence again, unless the controllers have had the time to store what follows from it. */
-  settleSoon({ skipped }: Findings): void {
+  settleSoon({ restoredMs, skipped }: Findings): void {
     const { clock, log, mayAct } = this.options;
     this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
       if (!mayAct()) return;
 
-      this.jobs.store({ type: 'AMEND_JOB_RESTORE', fields: { settled: true, skipped: { ...skipped } } });
+      this.jobs.store({
+        type: 'SET_JOB_RESTORE',
+        restore: { atMs: restoredMs, settled: true, skipped: { ...skipped } },
+      });
       for (const job of this.missingNames(() => true)) {
         log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
       }
@@ -98,8 +101,8 @@ export class RestoreDriver {
     return this.mayLackJobs() ? this.awaitFirstReports() : this.catchingUp;
   }
 
-  /** The hosts whose instances are listed, while the registry may lack those of others; null at other times. */
-  reportedHosts(): string[] | null {
+  /** The agents whose instances are listed, while the registry may lack those of others; null at other times. */
+  reportedAgents(): string[] | null {
     const { agents, electedMs, settings } = this.options.state;
     const nowMs = this.options.clock.nowMs();
     const isFirstLeader = this.hasBegunCatchUp || this.rollback?.isNewRegistry === true;
@@ -109,10 +112,7 @@ export class RestoreDriver {
     // The jobs need a moment to adopt what an agent has reported.
     const hasReported = ({ reregisteredMs }: Agent): boolean =>
       reregisteredMs === null || (this.catchingUp === null && nowMs >= reregisteredMs + RESTORE_GRACE_MS);
-    const hostsOf = (some: readonly Agent[]): Set<string> => new Set(some.map(({ info }) => info.hostname));
-    const all = [...agents.values()];
-    const recent = hostsOf(all.filter((agent) => !hasReported(agent)));
-    return [...hostsOf(all)].filter((host) => !recent.has(host));
+    return [...agents.values()].filter(hasReported).map(({ id }) => id);
   }
 
   private mayLackJobs(): boolean {

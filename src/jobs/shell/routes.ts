@@ -221,30 +221,26 @@ function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
     JSON.stringify({ ...viewService(job), ports: job.stored.spec.ports ?? [] } satisfies ListedService);
   const streams = createServiceStreams(toJson, (listener) => jobs!.onServiceChange(listener));
 
-  // While agents report, a load balancer must not drop what the registry lacks. Other clients get what is known.
-  const awaitList = (exchange: Exchange, isKnown: () => boolean): Promise<void> | null =>
-    isWatching(exchange) || !isKnown() ? jobs!.awaitServices() : null;
-
-  // A watch that has had a list keeps the instances on the other hosts.
+  // A watch that has had a list keeps the instances on the other agents.
   const reportedFor = (exchange: Exchange): string => {
-    const hosts = parameterIn(exchange, 'resume') === null ? null : jobs!.reportedHosts();
-    return hosts === null ? '' : `,"reported_hosts":${JSON.stringify(hosts)}`;
+    const ids = parameterIn(exchange, 'resume') === null ? null : jobs!.reportedAgents();
+    return ids === null ? '' : `,"reported_agents":${JSON.stringify(ids)}`;
   };
 
   return {
     '/services': async (exchange, session) => {
-      const list = (): FoundJob[] => session.list().filter(({ job }) => hasAddresses(job.stored.spec));
-      await awaitList(exchange, () => list().length > 0);
+      // While agents report, a load balancer must not drop what the registry lacks.
+      await jobs!.awaitServices();
 
       streams.respond(exchange, (textOf) => {
-        const visible = list();
+        const visible = session.list().filter(({ job }) => hasAddresses(job.stored.spec));
         visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
         const texts = visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]);
         return ['{"services":[', ...texts, `]${reportedFor(exchange)}}`];
       });
     },
     '/services/:name': async (exchange, session, name) => {
-      await awaitList(exchange, () => session.find(name) !== undefined);
+      if (isWatching(exchange) || session.find(name) === undefined) await jobs!.awaitServices();
 
       const isAnswered = streams.respond(exchange, (textOf) => {
         const found = session.find(name);

@@ -8,6 +8,7 @@ import { RUN_STATES } from '../job-responses.js';
 import { resource } from '../messages/common.js';
 import { jobSpec } from '../messages/job.js';
 import {
+  type AgentId,
   agentId,
   flag,
   type FrameworkId,
@@ -25,6 +26,7 @@ import {
   text,
   timeMs,
 } from '../schema/schema.js';
+import { amendLateAgents, type DeletedJob, type LateAgents } from './late-agents.js';
 
 const storedRun = object(
   {
@@ -217,16 +219,6 @@ export const jobFrameworks = longList(
 
 export const jobNumbers = object({ last: since(4, integer('The highest one so far.')) }, 'The numbers of jobs.');
 
-const deletedJob = object(
-  {
-    name: text('Name.'),
-    role: text('Role.'),
-    principal: optional(text('Whose tasks end; empty: those without a principal; absent: all in the role.')),
-  },
-  'A job that a user has deleted since a restore.',
-);
-export type DeletedJob = Type.Static<typeof deletedJob>;
-
 export const jobRestore = object(
   {
     atMs: since(6, timeMs('When the backup was restored.', 'at')),
@@ -240,8 +232,6 @@ export const jobRestore = object(
         ),
       ),
     ),
-    unreported: since(10, optional(longList(agentId, 'Agents of the backup that new volumes still wait for.'))),
-    deleted: since(10, optional(longList(deletedJob, 'Their earlier tasks end when an agent reports them.'))),
   },
   'The last restore. Agents may have earlier tasks and volumes that the registry lacks.',
 );
@@ -273,6 +263,7 @@ export interface JobRegistry {
   /** The highest number that a job has had. */
   lastNumber: number;
   restore?: StoredRestore;
+  lateAgents?: LateAgents;
 }
 
 export type JobOperation =
@@ -294,8 +285,8 @@ export type JobOperation =
       readonly removed: readonly number[];
     }
   | { readonly type: 'SET_JOB_RESTORE'; readonly restore: StoredRestore }
-  /** Replaces some fields of the last restore. */
-  | { readonly type: 'AMEND_JOB_RESTORE'; readonly fields: Omit<StoredRestore, 'atMs'> }
+  | { readonly type: 'SET_UNREPORTED_AGENTS'; readonly unreported: AgentId[] }
+  | { readonly type: 'ADD_DELETED_JOBS'; readonly jobs: readonly DeletedJob[] }
   /** Raises the highest number. */
   | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
@@ -314,6 +305,8 @@ const VERSIONS = 'versions/';
 export const FRAMEWORKS = 'job-frameworks';
 const NUMBERS = 'job-numbers';
 const RESTORE = 'job-restore';
+/** Masters before 0.7.0 reject unknown keys and fields, but keep a shared entry to which no job refers. */
+export const LATE_AGENTS = 'shared/late-agents';
 
 export function isJobKey(key: string): boolean {
   return (
@@ -352,8 +345,10 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
     case 'USE_JOB_NUMBERS':
       return [NUMBERS];
     case 'SET_JOB_RESTORE':
-    case 'AMEND_JOB_RESTORE':
-      return [RESTORE];
+      return [RESTORE, LATE_AGENTS];
+    case 'SET_UNREPORTED_AGENTS':
+    case 'ADD_DELETED_JOBS':
+      return [LATE_AGENTS];
   }
 }
 
@@ -426,11 +421,6 @@ export function jobNameIn(key: string): string {
   return end < 0 ? key.slice(begin) : key.slice(begin, end);
 }
 
-/** Masters before 0.7.0 cannot read these lists. */
-function withoutEmptyLists({ unreported = [], deleted = [], ...rest }: StoredRestore): StoredRestore {
-  return { ...rest, ...(unreported.length > 0 ? { unreported } : {}), ...(deleted.length > 0 ? { deleted } : {}) };
-}
-
 /** Applies an operation; returns whether it changed anything. */
 export function applyJobOperation(registry: JobRegistry, operation: JobOperation): boolean {
   const { jobs, frameworks } = registry;
@@ -440,10 +430,14 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
       return true;
     case 'SET_JOB_RESTORE':
       registry.restore = operation.restore;
+      if (operation.restore.settled !== true) amendLateAgents(registry, { unreported: [] });
       return true;
-    case 'AMEND_JOB_RESTORE':
-      registry.restore &&= withoutEmptyLists({ ...registry.restore, ...operation.fields });
-      return registry.restore !== undefined;
+    case 'SET_UNREPORTED_AGENTS':
+      amendLateAgents(registry, { unreported: operation.unreported });
+      return true;
+    case 'ADD_DELETED_JOBS':
+      amendLateAgents(registry, { deleted: [...(registry.lateAgents?.deleted ?? []), ...operation.jobs] });
+      return true;
     case 'SET_JOB': {
       const { job } = operation;
       const { instances = new Map(), versions = new Map() }: Partial<JobEntry> = jobs.get(job.spec.name) ?? {};

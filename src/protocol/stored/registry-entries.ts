@@ -6,6 +6,7 @@ import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messa
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, jobRestore, storedInstance, storedJob, storedVersion } from './jobs.js';
+import { lateAgents } from './late-agents.js';
 import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { revocations, roleUsages, storedPromises } from './registry.js';
@@ -68,6 +69,7 @@ const SCHEMAS = {
   jobFrameworks,
   jobNumbers,
   jobRestore,
+  lateAgents,
   shared,
   revocations,
   promises: storedPromises,
@@ -177,6 +179,22 @@ export function decodeEntry<K extends Kind>(kind: K, key: string, bytes: Uint8Ar
   const found = findFault(NODES[kind], value, key);
   const reason = `${found?.field ?? key}: ${found?.reason ?? 'it is malformed'}`;
   throw bad('REGISTRY_CORRUPT', location, found?.value, reason);
+}
+
+/** Stores an entry as the script of a shared one, which older masters accept without reading it. */
+export function encodeAsShared(kind: Kind, value: unknown): Uint8Array {
+  return encodeEntry('shared', { script: decoder.decode(encodeEntry(kind, value)) });
+}
+
+/** Reads the result of `encodeAsShared`. Throws like `decodeEntry`. */
+export function decodeFromShared<K extends Kind>(
+  kind: K,
+  key: string,
+  bytes: Uint8Array,
+  location: string,
+): EntryOf<K> {
+  const { script = '' } = decodeEntry('shared', key, bytes, location);
+  return decodeEntry(kind, key, encoder.encode(script), location);
 }
 
 /** An error about stored data, with the usual hint. `value` null: it concerns the whole registry. */

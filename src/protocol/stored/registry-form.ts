@@ -11,6 +11,7 @@
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
  *     shared/ID        an environment or a script of jobs and versions (shared-parts.ts)
+ *     shared/late-agents  deleted jobs and awaited agents (late-agents.ts)
  *     job-frameworks   the frameworks that run the jobs
  *     job-numbers      the highest number that a job has had
  *     job-restore      when a backup was last restored
@@ -32,6 +33,8 @@ import { type Digest, digestOf, minus, plus, printDigest } from './registry-dige
 import {
   bad,
   decodeEntry,
+  decodeFromShared,
+  encodeAsShared,
   encodeEntry,
   type EntryOf,
   type Kind,
@@ -50,6 +53,7 @@ import {
   type JobRegistry,
   jobValueAt,
   keysOfJobOperation,
+  LATE_AGENTS,
 } from './jobs.js';
 import { createJoiner, SHARED, SharedParts } from './shared-parts.js';
 import { versionFinder } from './stored-version.js';
@@ -66,6 +70,9 @@ export function storedAgentInfo(info: AgentInfo): AgentInfo {
 
 /** Promises need this format only while there are any, so an older master can take over once they are kept. */
 const PROMISES_FORM = 6;
+
+/** The first format with shared entries. */
+const SHARED_FORM = 5;
 
 const AGENT = 'agent/';
 
@@ -201,7 +208,7 @@ export class RegistryForm {
     const ids = new Set([...agents.keys(), ...unreachable.keys(), ...gone.keys(), ...deactivated]);
     const ofAgents = [...ids].map((id) => AGENT + id);
     const ofJobs = allJobKeys(this.registry.jobs);
-    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'promises'];
+    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'promises', LATE_AGENTS];
     return this.writesOfKeys([...ofAgents, ...others, ...ofJobs]);
   }
 
@@ -243,6 +250,10 @@ export class RegistryForm {
         return registry.revoked.size === 0 ? null : this.encoded('revocations', { ids: [...registry.revoked] });
       case 'promises':
         return registry.promises.length === 0 ? null : encodeEntry('promises', registry.promises);
+      case LATE_AGENTS:
+        if (registry.jobs.lateAgents === undefined) return null;
+        this.noteForm(SHARED_FORM);
+        return encodeAsShared('lateAgents', registry.jobs.lateAgents);
       case 'usages':
         return registry.roleUsages === null ? null : this.encoded('usages', registry.roleUsages);
       default: {
@@ -343,7 +354,8 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
-    case 'AMEND_JOB_RESTORE':
+    case 'SET_UNREPORTED_AGENTS':
+    case 'ADD_DELETED_JOBS':
     case 'USE_JOB_NUMBERS':
       return keysOfJobOperation(operation, keysOfJob);
     default:
@@ -370,6 +382,7 @@ export function readRegistry(entries: readonly RegistryEntry[], location: string
       form.note(key, value, entry.order);
     } else {
       if (key === 'leader') leader = decodeEntry('leader', key, value, location);
+      else if (key === LATE_AGENTS) registry.jobs.lateAgents = decodeFromShared('lateAgents', key, value, location);
       else if (!isJobKey(key) && !key.startsWith(SHARED)) readOther(registry, key, value, location);
       form.note(key, value);
     }

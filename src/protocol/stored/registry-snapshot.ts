@@ -14,6 +14,7 @@ import {
   snapshotJobs,
   storedJobs,
 } from './jobs.js';
+import { lateAgents } from './late-agents.js';
 import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
@@ -56,6 +57,7 @@ export const registrySnapshot = object(
     jobs: since(3, optional(storedJobs)),
     jobFrameworks: since(3, optional(jobFrameworks)),
     jobRestore: since(6, optional(jobRestore)),
+    lateAgents: since(10, optional(lateAgents)),
     jobNumbers: since(4, optional(jobNumbers)),
     revoked: since(5, optional(longList(text('Id.'), 'Revoked certificates.'))),
     promises: since(6, optional(storedPromises)),
@@ -90,7 +92,8 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const usages = registry.roleUsages === null ? {} : { roleUsages: registry.roleUsages };
   const restore = registry.jobs.restore === undefined ? {} : { jobRestore: registry.jobs.restore };
   const numbers = registry.jobs.lastNumber === 0 ? {} : { jobNumbers: { last: registry.jobs.lastNumber } };
-  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers, ...restore };
+  const late = registry.jobs.lateAgents === undefined ? {} : { lateAgents: registry.jobs.lateAgents };
+  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers, ...restore, ...late };
 }
 
 const snapshotNode = nodeOf(registrySnapshot);
@@ -128,6 +131,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   registry.promises = rest.promises ?? [];
   registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;
   if (rest.jobRestore !== undefined) registry.jobs.restore = rest.jobRestore;
+  if (rest.lateAgents !== undefined) registry.jobs.lateAgents = rest.lateAgents;
   for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {
     registry.jobs.frameworks.set(principal, frameworkId);

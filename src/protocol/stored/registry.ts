@@ -188,7 +188,8 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
-    case 'AMEND_JOB_RESTORE':
+    case 'SET_UNREPORTED_AGENTS':
+    case 'ADD_DELETED_JOBS':
     case 'USE_JOB_NUMBERS':
       return applyJobOperation(registry.jobs, operation) ? CHANGED : UNCHANGED;
     default: {

@@ -233,6 +233,70 @@ test('the task of the only job ends if that was deleted, and no rollback is assu
   assert.deepEqual([on.infos(), on.cluster.jobs!.state.findings], [[], null]);
 });
 
+/** The job is deleted while its agent is cut off. */
+function deletedInAbsence(spec: JobSpec): ControlledCluster {
+  const on = twoAgents();
+  settle(
+    on,
+    () => on.apply(onAgent(spec, 1)),
+    () => on.network.cut('a1', 'master'),
+    () => on.advance(REREGISTER_MS),
+    () => deleteJob(on, spec.name),
+  );
+  return on;
+}
+
+for (const spec of [WEB, { name: 'work', command: 'x', unreachable: 'replace' } as const]) {
+  test(`the job ${spec.name} that was deleted before the backup does not return with its agent`, () => {
+    const on = deletedInAbsence(spec);
+    on.notes.length = 0; // The history is lost, too.
+    settle(on, on.backUp());
+
+    for (const step of [() => on.network.healAll(), () => on.failOver()]) {
+      settle(on, step);
+      assert.deepEqual([on.infos(), [...on.cluster.jobs!.state.jobs.keys()]], [[], []]);
+    }
+  });
+}
+
+for (const isWiped of [false, true]) {
+  test(`a backup's deletion spares a later job of that name${isWiped ? ' and number' : ''}`, () => {
+    const on = deletedInAbsence(WEB);
+    const restore = on.backUp();
+    if (isWiped) settle(on, emptying(on));
+    settle(on, () => on.apply(WEB));
+    const later = on.listed();
+
+    settle(on, restore);
+    assert.deepEqual([on.listed(), later.length], [later, 1]);
+  });
+}
+
+test('a job names an older volume without a task, on an agent that the backup lacks', () => {
+  const on = twoAgents();
+  const restore = on.backUp();
+  settle(
+    on,
+    () => on.cluster.addAgent('a3', 'cpus:8;mem:4096;disk:1000;ports:[31000-31009]', 'at:a3'),
+    () => on.apply({ ...DB, constraints: { at: 'a3' } }),
+  );
+  const [older] = on.listed('db');
+
+  settle(
+    on,
+    () => on.call({ type: 'STOP', name: 'db' }),
+    () => on.network.cut('a3', 'master'),
+    restore,
+    () => on.apply(DB),
+  );
+  const [newer] = on.listed('db');
+
+  for (const step of [() => on.network.healAll(), () => on.failOver()]) {
+    settle(on, step);
+    assert.match(noticeOn(on, 'db'), new RegExp(`volumes ${older} on a3.* uses the volumes ${newer} on a[12]`));
+  }
+});
+
 test('a teardown also ends the tasks in the framework that the registry has lost', () => {
   const on = twoAgents();
   settle(
@@ -293,7 +357,7 @@ test('a first volume waits for the agents of the backup, also under the next lea
 
   settle(on, () => on.network.healAll());
   assert.deepEqual([on.listed('db'), on.launched.length], [volumes, 2]);
-  assert.equal(on.cluster.masters.disk.view.jobs.restore!.unreported, undefined);
+  assert.equal(on.cluster.masters.disk.view.jobs.lateAgents, undefined);
 });
 
 test('while a first volume waits, an index that has its volume starts again', () => {

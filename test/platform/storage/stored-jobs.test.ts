@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../property.js';
-import type { FrameworkId } from '../../../src/protocol/schema/schema.js';
-import type { JobOperation, StoredInstance, StoredJob, StoredRestore } from '../../../src/protocol/stored/jobs.js';
+import type { AgentId, FrameworkId } from '../../../src/protocol/schema/schema.js';
+import type { JobOperation, StoredInstance, StoredJob } from '../../../src/protocol/stored/jobs.js';
 import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { restoreRegistry, snapshotRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import { readRegistry, RegistryForm } from '../../../src/protocol/stored/registry-form.js';
@@ -21,6 +21,7 @@ const jobOf = (name: string, version: number): StoredJob => {
 const operations = fc.oneof<fc.Arbitrary<JobOperation>[]>(
   fc.tuple(names, fc.nat(9)).map(([name, version]) => ({ type: 'SET_JOB', job: jobOf(name, version) })),
   names.map((name) => ({ type: 'REMOVE_JOB', name })),
+  names.map((name) => ({ type: 'ADD_DELETED_JOBS', jobs: [{ name, role: '*' }] })),
   fc.tuple(names, fc.array(indices), fc.array(indices)).map(([name, added, removed]) => {
     const instances = added.map((index): StoredInstance => ({ index, state: 'LAUNCHED', revision: 1 }));
     return { type: 'SET_INSTANCES', name, instances, removed };
@@ -140,15 +141,15 @@ test('a shared entry lasts as long as a job or version uses it', () => {
   );
 });
 
-test('a restore needs the format of 0.7.0 only if it lists agents or deleted jobs', () => {
-  const amended = (fields: Omit<StoredRestore, 'atMs'>): [unknown, unknown] => {
-    const restore: JobOperation = { type: 'SET_JOB_RESTORE', restore: { atMs: 1.7e12, settled: true } };
-    const { entries } = stored([[restore], [{ type: 'AMEND_JOB_RESTORE', fields }]]);
-    const { form } = JSON.parse(Buffer.from(entries.get('head')!).toString()) as { form: number };
-    return [form, readRegistry([...entries], 'memory').registry.jobs.restore];
-  };
+test('awaited agents and deleted jobs need no later format than a restore', () => {
+  const unreported = ['A1' as AgentId];
   const deleted = [{ name: 'web', role: '*', principal: '' }];
+  const { entries } = stored([
+    [{ type: 'SET_JOB_RESTORE', restore: { atMs: 1.7e12, settled: true } }],
+    [{ type: 'SET_UNREPORTED_AGENTS', unreported }],
+    [{ type: 'ADD_DELETED_JOBS', jobs: deleted }],
+  ]);
 
-  assert.deepEqual(amended({ unreported: [], deleted: [] }), [6, { atMs: 1.7e12, settled: true }]);
-  assert.deepEqual(amended({ deleted }), [10, { atMs: 1.7e12, settled: true, deleted }]);
+  const { form } = JSON.parse(Buffer.from(entries.get('head')!).toString()) as { form: number };
+  assert.deepEqual([form, readRegistry([...entries], 'memory').registry.jobs.lateAgents], [6, { unreported, deleted }]);
 });

@@ -1,10 +1,12 @@
 /** The backup file of a registry: JSON, readable for administrators. */
 import { existsSync, readFileSync } from 'node:fs';
+import { defined } from '../../../base/defined.js';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { checkJsonLimits, maxStoredValues } from '../../../base/parse-limits.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
+import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import {
   type RegistrySnapshot,
@@ -22,12 +24,16 @@ export interface RegistryBackup {
   /** The last master that wrote to it. */
   readonly leader: MasterInfo | null;
   readonly registry: RegistrySnapshot;
+  /** Releases before 0.7.0 ignore them here, and would reject them in `registry`. */
+  readonly deletedJobs?: readonly DeletedJob[];
 }
 
 export function backupOf(registry: Registry, leader: MasterInfo | null, version: number): RegistryBackup {
   // Each restore records its own time, and releases before 0.3.0 would reject the field.
-  const { jobRestore: _restore, ...snapshot } = snapshotRegistry(registry);
-  return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot };
+  const { jobRestore: _restore, lateAgents, ...snapshot } = snapshotRegistry(registry);
+  const deleted = defined({ deletedJobs: lateAgents?.deleted });
+
+  return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot, ...deleted };
 }
 
 /**
@@ -73,7 +79,7 @@ export function readBackup(path: string): Registry {
     throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason, hint: 'give the path of a backup', cause });
   }
   const backup = parse(path, decodeText(bytes, { field: 'file', value: path }));
-  const { mete, form, registry } = backup;
+  const { mete, form, registry, deletedJobs } = backup;
   if (mete !== 'registry') throw noBackup(path, 'it is not a registry backup');
   if (typeof form === 'number' && form > REGISTRY_FORM) {
     const hint = 'use the version of mete that wrote it, or a later one';
@@ -84,7 +90,9 @@ export function readBackup(path: string): Registry {
       hint,
     });
   }
-  return restoreRegistry(registry);
+
+  if (deletedJobs === undefined) return restoreRegistry(registry);
+  return restoreRegistry({ ...(registry as object), lateAgents: { deleted: deletedJobs } });
 }
 
 function parse(path: string, text: string): Readonly<Record<string, unknown>> {

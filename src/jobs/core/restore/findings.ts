@@ -8,10 +8,12 @@ import type { Resource } from '../../../protocol/messages/common.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import type { DeletedJob, JobOperation, JobRegistry } from '../../../protocol/stored/jobs.js';
+import type { JobOperation, JobRegistry } from '../../../protocol/stored/jobs.js';
+import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
+import { stampIn } from './task-stamp.js';
 
 /**
  * A restored master starts nothing until its first list of the agents after this time: those that have joined after the
@@ -56,10 +58,10 @@ export interface Findings extends AllEvidence {
   isSettled: boolean;
   /** The agents of the backup that no leader has seen since, until their timeout; null before the first list. */
   unreported: readonly AgentId[] | null;
-  /** The jobs that users have deleted since the restore (deletions.ts), the oldest first. */
-  deleted: readonly DeletedJob[];
-  /** The registry lacks a change of these two lists. */
+  /** The registry lacks a change of that list. */
   isUnstored: boolean;
+  /** The jobs that users have deleted (deletions.ts), by name. */
+  readonly deleted: Map<string, readonly DeletedJob[]>;
   /** The tasks that no job has adopted, and those that a lost or held job needs later; by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
   /** The statuses that call tasks of the backup lost. They count only if no agent reports the real end. */
@@ -74,11 +76,18 @@ export interface Findings extends AllEvidence {
   readonly frameworks: Map<string | null, FrameworkId>;
 }
 
+export function addDeleted(deleted: Findings['deleted'], job: DeletedJob): void {
+  deleted.set(job.name, [...(deleted.get(job.name) ?? []), job]);
+}
+
 /** Null if the registry was never restored. */
-export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Findings | null {
+export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobRegistry): Findings | null {
   if (restore === undefined) return null;
 
-  const { atMs, settled = false, unreported = [], deleted = [] } = restore;
+  const deleted: Findings['deleted'] = new Map();
+  for (const job of lateAgents?.deleted ?? []) addDeleted(deleted, job);
+
+  const { atMs, settled = false } = restore;
   const changes = [...jobs.values()].flatMap(({ job }) =>
     job.changedMs > atMs || isLost(job.spec) ? [] : job.changedMs,
   );
@@ -100,7 +109,7 @@ export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Find
     isInGrace: !settled,
     areAgentsAwaited: true,
     isSettled: settled,
-    unreported: settled ? unreported : null,
+    unreported: settled ? (lateAgents?.unreported ?? []) : null,
     deleted,
     isUnstored: false,
     tasks: new Map(),
@@ -112,13 +121,12 @@ export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Find
   };
 }
 
-/** The write that stores the lists, if they have changed. A leader awaits all agents until the restore is settled. */
-export function takeListChanges(findings: Findings | null): JobOperation[] {
+/** The write that stores the unreported agents, if they have changed. */
+export function takeUnreported(findings: Findings | null): JobOperation[] {
   if (findings?.isUnstored !== true) return [];
 
   findings.isUnstored = false;
-  const unreported = findings.isSettled ? [...(findings.unreported ?? [])] : [];
-  return [{ type: 'AMEND_JOB_RESTORE', fields: { unreported, deleted: [...findings.deleted] } }];
+  return [{ type: 'SET_UNREPORTED_AGENTS', unreported: [...(findings.unreported ?? [])] }];
 }
 
 /** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
@@ -140,11 +148,16 @@ export function isUndecided(findings: Findings | null, taskId: TaskId): boolean 
   return owner !== null && (predatesRestore(findings, taskId) || findings.tasks.get(owner.name)?.has(taskId) === true);
 }
 
-function isOfDeletedJob(findings: Findings, name: string, { id, role, framework }: Task): boolean {
+/** Another registry may have given the same number, but not in the same framework. */
+function isOfDeletedJob(findings: Findings, name: string, { id, role, framework, extras }: Task): boolean {
   const { principal = '' } = framework.info;
-  const isItsJob = (job: DeletedJob): boolean =>
-    job.name === name && job.role === role && (job.principal ?? principal) === principal;
-  return predatesRestore(findings, id) && findings.deleted.some(isItsJob);
+  const hasItsNumber = ({ frameworkId, number = 0 }: DeletedJob): boolean =>
+    frameworkId === framework.id && number === stampIn(extras.labels)?.number;
+  const isEarlier = (job: DeletedJob): boolean =>
+    job.role === role && (job.principal ?? principal) === principal && launchMsIn(id) <= (job.restoredMs ?? -1);
+
+  const deleted = findings.deleted.get(name) ?? [];
+  return deleted.some((job) => hasItsNumber(job) || isEarlier(job));
 }
 
 /** Notes what an agent has. Ended tasks count until their status is acknowledged. */
@@ -187,6 +200,7 @@ function collectCompleted(findings: Findings, { reports }: MasterState): boolean
   for (const task of tasks) {
     const owner = ownerIn(task.id);
     if (owner === null || (findings.isSettled && !predatesRestore(findings, task.id))) continue;
+    if (isOfDeletedJob(findings, owner.name, task)) continue;
 
     for (const attempt of attemptsIn(task)) addAttempt(findings, owner.name, attempt);
   }

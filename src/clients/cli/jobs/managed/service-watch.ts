@@ -61,10 +61,10 @@ export async function watchServices(request: MasterClient, watch: ServiceWatch):
       if (failure !== '') say('connected to the master');
       failure = '';
 
-      const response = JSON.parse(line) as { readonly reported_hosts?: readonly string[] };
+      const response = JSON.parse(line) as { readonly reported_agents?: readonly string[] };
       const listed = servicesIn(response);
-      const hosts = response.reported_hosts;
-      unreported = hosts === undefined ? [] : unreportedIn(unreported, listed, hosts);
+      const agents = response.reported_agents;
+      unreported = agents === undefined ? [] : unreportedIn(unreported, listed, agents);
 
       const all = withUnreported(listed, unreported);
       list = name !== undefined && all.length === 0 ? withoutInstances(list ?? []) : all;

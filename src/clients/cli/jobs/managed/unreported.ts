@@ -1,16 +1,23 @@
-/** A master whose registry was lost or restored knows nothing of the instances on machines that have yet to report. */
-import type { ListedService } from '../../../../protocol/job-responses.js';
+/** A master whose registry was lost or restored knows nothing of the instances on agents that have yet to report. */
+import type { ListedService, ServiceInstance } from '../../../../protocol/job-responses.js';
 
 type Services = readonly ListedService[];
 
-/** The instances of `former` about which the master has had no word: it lists no such index, and awaits their host. */
-export function unreportedIn(former: Services, listed: Services, reportedHosts: readonly string[]): Services {
-  const hosts = new Set(reportedHosts);
+function addressesOf({ hostname, ports }: ServiceInstance): string[] {
+  return Object.values(ports).map((port) => `${hostname}:${port}`);
+}
+
+/** The instances of `former` whose agent the master awaits, unless it lists another with their index or address. */
+export function unreportedIn(former: Services, listed: Services, reportedAgents: readonly string[]): Services {
+  const agents = new Set(reportedAgents);
   const indices = new Map(listed.map(({ name, instances }) => [name, new Set(instances.map(({ index }) => index))]));
+  const taken = new Set(listed.flatMap(({ instances }) => instances.flatMap(addressesOf)));
+  const isAwaited = (instance: ServiceInstance): boolean =>
+    !agents.has(instance.agent_id ?? '') && !addressesOf(instance).some((address) => taken.has(address));
 
   return former.flatMap((service) => {
     const known = indices.get(service.name);
-    const instances = service.instances.filter(({ index, hostname }) => !hosts.has(hostname) && !known?.has(index));
+    const instances = service.instances.filter((instance) => isAwaited(instance) && !known?.has(instance.index));
     return instances.length === 0 ? [] : [{ ...service, instances }];
   });
 }

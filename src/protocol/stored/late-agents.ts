@@ -1,0 +1,37 @@
+/** What the registry keeps about jobs for agents that report late. Masters before 0.7.0 work correctly without it. */
+import type { Type } from 'typebox';
+import { agentId, frameworkId, integer, longList, object, optional, text, timeMs } from '../schema/schema.js';
+
+/** The task of an older one is kept, as one of a lost job. */
+const MAX_DELETED = 1000;
+
+const deletedJob = object(
+  {
+    name: text('Name.'),
+    role: text('Role.'),
+    principal: optional(text('Whose tasks end; empty: those without a principal; absent: all in the role.')),
+    number: optional(integer('Its number.')),
+    frameworkId: optional(frameworkId),
+    restoredMs: optional(timeMs('The tasks of its name from before this restore are its own, too.', 'restored')),
+  },
+  'A job that a user has deleted.',
+);
+export type DeletedJob = Type.Static<typeof deletedJob>;
+
+export const lateAgents = object(
+  {
+    unreported: optional(longList(agentId, 'Agents of the backup that new volumes still wait for.')),
+    deleted: optional(longList(deletedJob, 'Their tasks end when an agent reports them; the oldest first.')),
+  },
+  'What jobs need to know when an agent reports late.',
+);
+export type LateAgents = Type.Static<typeof lateAgents>;
+
+/** Changes the lists, and omits empty ones. */
+export function amendLateAgents(registry: { lateAgents?: LateAgents }, lists: LateAgents): void {
+  const { unreported = [], deleted = [] } = { ...registry.lateAgents, ...lists };
+
+  delete registry.lateAgents;
+  if (unreported.length > 0) registry.lateAgents = { unreported };
+  if (deleted.length > 0) registry.lateAgents = { ...registry.lateAgents, deleted: deleted.slice(-MAX_DELETED) };
+}
