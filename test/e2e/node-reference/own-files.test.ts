@@ -41,6 +41,15 @@ const USES: Record<string, string> = {
   'gzip-reads': `fs.mkdirSync(join(folder, 'out')); fs.writeFileSync(join(folder, 'out/a'), 'x');
     execFileSync('gzip', [join(folder, 'out/a')]); return fs.readdirSync(join(folder, 'out'));`,
   'keeps-other-paths': `return String(execFileSync('echo', [join(folder, '../../elsewhere')]));`,
+  opens: `fs.mkdirSync(join(folder, 'out'), { recursive: true }); const names = [], opened = fs.opendirSync(folder);
+    for (let one; (one = opened.readSync()); ) names.push(one.name);
+    opened.closeSync();
+    for await (const one of await fs.promises.opendir(folder)) names.push(join(one.parentPath ?? one.path, one.name));
+    return names.sort();`,
+  copies: `fs.mkdirSync(join(folder, 'out'), { recursive: true }); const [a, b] = ['a', 'b'].map((one) => join(folder, '..', one));
+    fs.cpSync(folder, a, { recursive: true }); await fs.promises.cp(folder, b, { recursive: true });
+    fs.writeFileSync(script, 'new'); fs.cpSync(folder, a, { recursive: true });
+    return [a, b].map((one) => [fs.readdirSync(one), read(join(one, 'widget.js'))]);`,
   'hands-on': `fs.mkdirSync(join(folder, 'out'), { recursive: true }); execSync(\`echo a > \${folder}/out/a\`);
     return [read(join(folder, 'out/a')), fs.readdirSync(folder)];`,
 };
@@ -89,6 +98,41 @@ test('an agent with an old script uses the sent one, and keeps its other files',
     await cluster.exec('mkdir -p ${folder} && cd ${folder} && printf old > widget.js && printf data > data');
     return cluster.run((await import('./image/work.mjs')).work);`);
   assert.deepEqual(result, ['sent', 'data', ['data', 'widget.js']]);
+});
+
+test('code that reads an old data file of its agent gets one warning', { skip }, async () => {
+  project.write({
+    'data/package.json': '{}',
+    'data/old': 'new',
+    'data/same': 'same',
+    'data/src/work.mjs': `import { readFileSync } from 'node:fs';
+      export const work = () => ['old', 'same', 'own'].map((name) => readFileSync(new URL('../' + name, import.meta.url), 'utf8'));`,
+  });
+
+  const folder = join(project.directory, 'data');
+  const { result, stderr } = await program(`const { work } = await import('./data/src/work.mjs');
+    await cluster.exec('mkdir -p ${folder}/src && cd ${folder} && touch package.json && for a in old same own; do printf $a > $a; done');
+    await cluster.run(work);
+    return cluster.run(work, 0, { env: { A: 'b' } });`);
+  assert.deepEqual(result, ['old', 'same', 'own']);
+  assert.equal(stderr.match(/differs from yours/g)?.length, 1);
+  assert.match(stderr, /data\/old, .*option "files"/);
+});
+
+test('the error of a program that misses a written copy names the option files', { skip }, async () => {
+  project.write({
+    'hidden/client/widget.js': '',
+    'hidden/work.mjs': `${START} export const work = () => {
+      if (!fs.existsSync(folder)) fs.mkdirSync(folder, { recursive: true });
+      fs.writeFileSync(join(folder, 'made'), 'x');
+      return String(execSync('cat "$MADE"', { stdio: 'pipe', env: { ...process.env, MADE: join(folder, 'made') } }));
+    };`,
+  });
+
+  const { result } = await program(`const { work } = await import('./hidden/work.mjs');
+    const attempt = (options) => cluster.run(work, 0, options).catch(({ message }) => /option "files"/.test(message));
+    return [await attempt(), await attempt({ files: ['hidden/client'] })];`);
+  assert.deepEqual(result, [true, 'x']);
 });
 
 test('a shell in a folder with an old script gets the sent one by its relative name', { skip }, async () => {
@@ -153,6 +197,52 @@ test('code that misses the .env of its caller gets one warning, until a fix is a
   assert.deepEqual([fixed.result, warnings(fixed.stderr)], [[true, false], []]);
 
   assert.match((await project.mete('run', './mine.mjs')).stderr, /project\/\.env, [^]*--file/);
+});
+
+test('a thread of a call and a detached module get that warning, too', async () => {
+  project.write({
+    '.env': 'CURRENCY=EUR\n',
+    'looks.cjs': "require('worker_threads').parentPort.postMessage(require('fs').existsSync('.env'));",
+    'starts.mjs': `import { once } from 'node:events'; import { Worker } from 'node:worker_threads';
+      export const work = () => once(new Worker(new URL('./looks.cjs', import.meta.url)), 'message');`,
+    'detached.mjs': moduleText("run: () => existsSync('.env'),", "import { existsSync } from 'node:fs';"),
+  });
+
+  const { stderr } = await program("return cluster.run((await import('./starts.mjs')).work);");
+  assert.match(stderr, /project\/\.env, .*option "env"/);
+
+  assert.match((await project.mete('run', '-d', './detached.mjs')).stderr, /project\/\.env, [^]*--file/);
+  assert.doesNotMatch((await project.mete('run', '-d', '--file', '.env', './detached.mjs')).stderr, /credentials/);
+});
+
+test('a linked package gets its private key only by the option files, which its error names', async () => {
+  const reader =
+    "require.resolve('./package.json'); exports.size = () => require('fs').statSync(__dirname + '/key').size;";
+  for (const name of ['signer', 'late-signer']) {
+    project.write({
+      [`${name}/package.json`]: JSON.stringify({ name }),
+      [`${name}/index.js`]: reader,
+      [`${name}/key`]: '-----BEGIN PRIVATE KEY-----\nAAAA',
+    });
+    symlinkSync(`../${name}`, join(project.directory, 'node_modules', name));
+  }
+  project.write({
+    'signs.cjs': "const signer = require('signer'); exports.work = (name) => (name ? require(name) : signer).size();",
+  });
+
+  const { result } = await program(`const { work } = (await import('./signs.cjs')).default, all = [];
+    for (const name of ['', 'late-signer']) {
+      all.push(await cluster.run(work, name, { files: [(name || 'signer') + '/key'] }));
+      all.push(await cluster.run(work, name).catch(({ message }) => /signer\\/key with the option "files"/.test(message)));
+    }
+    return all;`);
+  assert.deepEqual(result, [32, true, 32, true]);
+
+  project.write({ 'signs.mjs': moduleText('run: () => signer.size(),', "import signer from 'signer';") });
+  for (const withDriver of [[], ['--retries', '1']]) {
+    const { stdout, stderr } = await project.mete('run', ...withDriver, '--file', 'signer/key', './signs.mjs');
+    assert.match(stdout, /^32$/m, stderr);
+  }
 });
 
 test('private keys of a linked package stay at home whatever their names, but code and texts about keys travel', async () => {

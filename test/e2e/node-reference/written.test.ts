@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import type { Project } from '../project.js';
+import { moduleText, type Project } from '../project.js';
 import { assertEqual, compare, type Compared, openComparison } from './comparison.js';
 
 const COMPILED = `Object.defineProperty(exports, '__esModule', { value: true });
@@ -34,6 +34,20 @@ const FILES = {
   'node_modules/umd/part.js': "exports.id = 'part';",
   'node_modules/bare.js': "exports.id = 'bare';",
   'global/shared/tools.js': "exports.id = 'global';",
+  'global/plugin/package.json': '{}',
+  'global/plugin/index.js': "exports.id = 'plugin';",
+  'lib/passes-on.mjs': "import './settings.mjs'; export * from 'reads';",
+  'lib/settings.mjs': "globalThis.setting = 'set';",
+  'node_modules/reads/package.json': '{ "type": "module", "exports": "./index.js" }',
+  'node_modules/reads/index.js': `export const seen = [globalThis.setting, typeof import.meta.url];
+    export let count = await 0; export const add = () => count++; export { count as default };`,
+  'node_modules/plain/package.json': '{ "type": "module", "exports": "./index.js" }',
+  'node_modules/plain/index.js': 'export const url = import.meta.url;',
+  'node_modules/addon/package.json': '{}',
+  'node_modules/addon/binding.gyp': '',
+  'node_modules/addon/index.js': 'module.exports = [globalThis.setting];',
+  'node_modules/starred/package.json': '{ "type": "module", "exports": { "./*": "./lib/*" } }',
+  'node_modules/starred/lib/part.js': "export const id = 'part';",
 };
 
 const EQUAL: Record<string, string> = {
@@ -41,6 +55,11 @@ const EQUAL: Record<string, string> = {
     /* @__PURE__ */ mark('pure'); export const work = () => marks;`,
   'without-manifest.cjs': "exports.work = () => [require('bare').id, require('shared/tools').id];",
   'umd.mjs': "import umd from 'umd'; export const work = () => umd.id;",
+  'computed-global.cjs': "exports.work = () => require(['plug', 'in'].join('')).id;",
+  'in-order.mjs': `import './lib/settings.mjs'; import live, { add, count, seen } from 'reads'; import * as all from 'plain';
+    import addon from 'addon'; export const work = () => [seen, addon, add(), count, live, Object.keys(all)];`,
+  'addon-data.mjs': "import data from 'addon/package.json' with { type: 'json' }; export const work = () => data;",
+  'late-order.cjs': "exports.work = async () => Object.keys(await import('./lib/passes-on.mjs')).sort();",
   'late-default.cjs': "exports.work = async () => Object.keys((await import('placed')).default);",
 };
 
@@ -86,9 +105,10 @@ after(() => project.ground.close());
 
 for (const file of Object.keys(EQUAL)) test(`${file} runs as under Node`, () => assertEqual(all[file]!));
 
-test('under tsx, the name of a JavaScript file means the TypeScript beside it', async () => {
+/** Prints the `id` that a request exports, here and on the agent. */
+async function idsUnderTsx(request: string): Promise<string> {
   project.write({
-    'twin.mts': "import { id } from './lib/both.js'; export const work = () => id;",
+    'twin.mts': `import { id } from '${request}'; export const work = () => id;`,
     'twin-main.mts': `import { connect } from 'mete'; import { work } from './twin.mts';
       const cluster = await connect(); console.log(work(), await cluster.run(work)); await cluster.close();`,
   });
@@ -96,7 +116,22 @@ test('under tsx, the name of a JavaScript file means the TypeScript beside it', 
   const options = { cwd: project.directory, env: { ...process.env, METE_MASTER: project.cluster.master } };
   const flags = ['--import', import.meta.resolve('tsx')];
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, 'twin-main.mts'], options);
-  assert.equal(stdout, 'TypeScript TypeScript\n');
+  return stdout;
+}
+
+test('under tsx, the name of a JavaScript file means the TypeScript beside it', async () => {
+  assert.equal(await idsUnderTsx('./lib/both.js'), 'TypeScript TypeScript\n');
+});
+
+test('under tsx, a name that a pattern of exports matches is refused without its extension', async () => {
+  await assert.rejects(idsUnderTsx('starred/part'), /INVALID_ARGUMENT.*Could not resolve "starred\/part"/);
+  assert.equal(await idsUnderTsx('starred/part.js'), 'part part\n');
+});
+
+test('a module is refused if it imports a name that a travelling package lacks', async () => {
+  project.write({ 'misspelt.mjs': moduleText('run: () => cuont,', "import { cuont } from 'reads';") });
+
+  assert.match((await project.mete('run', './misspelt.mjs')).stderr, /INVALID_ARGUMENT[^]*cuont/);
 });
 
 for (const [file, [, value]] of Object.entries(ONLY_ON_AGENTS)) {

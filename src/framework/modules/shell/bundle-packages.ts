@@ -6,7 +6,6 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
@@ -14,12 +13,12 @@ import { changeTimeOf } from '../worker/real-or-copies.js';
 import {
   OWN_FOLDER,
   platformName,
-  portablePath,
+  portableOf,
   type SentIndex,
   type SentPackages,
   type Wanted,
 } from '../worker/sent-code.js';
-import { homesOf, packagesIn } from './installed-packages.js';
+import { globalPackages, homesOf, packagesIn } from './installed-packages.js';
 import { ModuleParents } from './module-parents.js';
 import { NamedFiles, staysAtHome } from './named-files.js';
 import { dependenciesOf, folderOf, type Package, packageOf, peerNamesOf } from './package-folders.js';
@@ -55,10 +54,6 @@ export interface PackageOptions {
   readonly own?: string | undefined;
   /** False: the client does not stay. */
   readonly servesOnDemand?: boolean;
-}
-
-function portableOf(path: string): string {
-  return portablePath(pathToFileURL(path).href);
 }
 
 function ownNameOf(path: string): string {
@@ -236,7 +231,7 @@ export class BundlePackages {
     const others = packagesIn(homesOf([...directories, ...stores]).filter((home) => !this.homes.includes(home)));
 
     this.visible = new Set(visible.keys());
-    this.offered = new Map([...others, ...visible].filter(isOffered));
+    this.offered = new Map([...globalPackages(), ...others, ...visible].filter(isOffered));
   }
 
   /** Notes that the bundle imports a package. Returns its folder of `node_modules`; a second version gets a number. */
@@ -273,7 +268,7 @@ export class BundlePackages {
     const sent = layout.withDependencies(wanted);
     offer(this.offered.keys());
 
-    const { installed, files: packageFiles } = layout.shipmentOf(sent);
+    const { installed, incomplete, files: packageFiles } = layout.shipmentOf(sent);
     const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
     const files = [...packageFiles, ...ownFiles];
 
@@ -283,6 +278,7 @@ export class BundlePackages {
     const packages: SentPackages = {
       imports: imports.map(([alias]) => alias),
       installed,
+      incomplete,
       ownFiles: ownPaths,
       linked: [...this.offered].flatMap(([name, folder]) =>
         isLinked(folder) && !this.travelling.has(folder) ? [[portableOf(folder), name] as const] : [],
@@ -325,8 +321,8 @@ export class BundlePackages {
       if (!names.every((name) => offered.has(name)) || !paths.every((path) => late.has(path))) return null;
 
       const places = [...layout.withDependencies(names.map((name) => TOP + name))];
-      const { files, installed } = layout.shipmentOf(places.filter((path) => !sent.has(path)));
-      return { files: [...files, ...paths.map((path) => ownEntryOf(late.get(path)!))], installed };
+      const { files, ...more } = layout.shipmentOf(places.filter((path) => !sent.has(path)));
+      return { files: [...files, ...paths.map((path) => ownEntryOf(late.get(path)!))], ...more };
     };
     const changeTimesOf = (paths: readonly string[]): (number | null)[] =>
       paths.map((path) => (own.has(path) && hasChanged(path, own.get(path)!) ? changeTimeOf(path) : null));

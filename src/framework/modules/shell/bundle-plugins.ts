@@ -11,6 +11,7 @@ import { packageNameOf } from '../worker/sent-code.js';
 import type { BundlePackages } from './bundle-packages.js';
 import { isStrict, loadsIn, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
+import { importInOrder, IN_ORDER, serveImportsInOrder } from './import-order.js';
 import { latePackages, resolvesLate } from './late-imports.js';
 import { MODULE_AT } from './module-parents.js';
 import { ADAPTER, serveAdapters } from './node-interop.js';
@@ -164,7 +165,7 @@ const REQUIRED = 'required';
 
 /** Whether an input of a build is no file. */
 export function isGenerated(input: string): boolean {
-  return [REQUIRED, SENT_PLACE, ADAPTER].some((namespace) => input.startsWith(`${namespace}:`));
+  return [REQUIRED, SENT_PLACE, ADAPTER, IN_ORDER].some((namespace) => input.startsWith(`${namespace}:`));
 }
 
 class ImportRules {
@@ -211,13 +212,14 @@ class ImportRules {
     const isProbe = kind !== 'import-statement' && path !== name && isUnexported(path, importer);
     if (isNative(folder) || (isProbe && (await this.resolve(given)) === '')) {
       packages.send({ name, folder });
-      return { path: byName(), external: true };
+      // Node needs the attribute, which the bundle would lose.
+      return given.with['type'] === 'json' ? null : importInOrder(given, byName());
     }
 
     if (!this.travelling.has(folder)) return null;
     const file = await this.resolve(given);
     if (!CODE.test(file)) return null;
-    return isCommonJs(file) ? this.fileOutside(given, { name, folder }, file) : { path: byName(), external: true };
+    return isCommonJs(file) ? this.fileOutside(given, { name, folder }, file) : importInOrder(given, byName());
   }
 
   /** A path may lead into a package, as that to the module of an exported function. */
@@ -230,7 +232,7 @@ class ImportRules {
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
   private fileOutside(given: OnResolveArgs, { name, folder }: Package, file: string): OnResolveResult {
     const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
-    if (!isCommonJs(file)) return { path, external: true };
+    if (!isCommonJs(file)) return importInOrder(given, path);
     return this.node.importedScript(given, file) ?? { path, namespace: REQUIRED, pluginData: file };
   }
 
@@ -268,6 +270,7 @@ export function importRules(packages: BundlePackages, node: NodeRules, hint: str
     setup(set) {
       const rules = new ImportRules(set, packages, node, hint);
 
+      serveImportsInOrder(set);
       set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path, pluginData }) => {
         const parent = parentOf(packages, pluginData as string);
         const request = JSON.stringify(path);

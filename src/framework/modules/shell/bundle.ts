@@ -33,6 +33,7 @@ import {
   sourceFiles,
 } from './bundle-plugins.js';
 import { DecoratorMetadata } from './decorator-metadata.js';
+import { withImportsInOrder } from './import-order.js';
 import { NodeRules } from './node-rules.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { exportConditions, hasRunner } from './program-settings.js';
@@ -267,7 +268,19 @@ async function build(
 
   const [map, code] = outputFiles;
   const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !isGenerated(name));
-  return { code: code!.contents, map: map!.text, sources: files.map((name) => resolve(name)) };
+  return {
+    code: Buffer.from(withImportsInOrder(code!.text)),
+    map: map!.text,
+    sources: files.map((name) => resolve(name)),
+  };
+}
+
+/** Whether the user imports a name that a travelling package lacks. In the next build, it would just be undefined. */
+function isWrongImport({ text, location }: Message, packages: BundlePackages): boolean {
+  const [, file] = /^No matching export in "([^"]+)"/.exec(text) ?? [];
+  if (file === undefined || location === null || packages.ownerOf(resolve(location.file)) !== null) return false;
+
+  return packages.travelling.has(packages.ownerOf(resolve(file))?.folder ?? '');
 }
 
 /**
@@ -309,10 +322,11 @@ async function buildWithoutPackages(
         const owner = location !== null && /\.[cm]?js$/.test(location.file) ? packageOf(resolve(location.file)) : null;
         if (owner !== null) packages.send(owner);
       }
-      if (travelling.size > before) continue;
+      const isFinal = errors.some((one) => isWrongImport(one, packages));
+      if (travelling.size > before && !isFinal) continue;
 
       const reasons = errors.slice(0, 3).map(messageText).join('; ');
-      if (packages.bundlesMatches) {
+      if (packages.bundlesMatches && !isFinal) {
         packages.bundlesMatches = false;
         warning = `${name}: the files that a computed path may load are not bundled: ${reasons}`;
         continue;

@@ -1,6 +1,6 @@
 /** The packages that code can load by name: all in the `node_modules` around it, whether a manifest names them or not. */
 import { type Dirent, existsSync, readdirSync, realpathSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { pathsDownTo } from '../../task/shell/ignore-rules.js';
 
@@ -14,8 +14,8 @@ export function homesOf(directories: readonly string[]): string[] {
   return [...around].filter((one) => basename(one) !== 'node_modules' && existsSync(join(one, 'node_modules')));
 }
 
-/** The real folders of the packages by name. The first home that has a name decides. */
-export function packagesIn(homes: readonly string[]): Map<string, string> {
+/** The real folders of the packages by name. The first folder that has a name decides. */
+function packagesOf(folders: readonly string[]): Map<string, string> {
   const packages = new Map<string, string>();
 
   const add = (given: string, scope: string): void => {
@@ -31,6 +31,17 @@ export function packagesIn(homes: readonly string[]): Map<string, string> {
     }
   };
 
-  for (const home of homes) add(join(home, 'node_modules'), '');
+  for (const folder of folders) add(folder, '');
   return packages;
+}
+
+export function packagesIn(homes: readonly string[]): Map<string, string> {
+  return packagesOf(homes.map((home) => join(home, 'node_modules')));
+}
+
+/** Those that `require` finds through NODE_PATH. That may name a folder of the project, so they need a manifest. */
+export function globalPackages(): [name: string, folder: string][] {
+  const folders = (process.env['NODE_PATH'] ?? '').split(delimiter).filter((path) => path !== '');
+  const all = packagesOf(folders.map((path) => resolve(path)));
+  return [...all].filter(([, folder]) => existsSync(join(folder, 'package.json')));
 }

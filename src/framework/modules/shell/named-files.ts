@@ -8,6 +8,7 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { pathsDownTo, rulesBehindLink } from '../../task/shell/ignore-rules.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
+import { nearestPackage } from '../worker/nearest-package.js';
 import { packageNameOf } from '../worker/sent-code.js';
 import { loadsIn, plainCode, type Request } from './code-loads.js';
 import { lateRequests, resolvesLate } from './late-imports.js';
@@ -190,8 +191,8 @@ export class NamedFiles {
 
   private async follow(path: string): Promise<void> {
     // The nearest manifest says whether a script is an ES module, and resolves its requests that begin with `#`.
-    const manifests = pathsDownTo(dirname(path)).map((folder) => join(folder, 'package.json'));
-    await this.add(path, manifests.findLast((one) => existsSync(one)) ?? '');
+    const folder = nearestPackage(dirname(path));
+    if (folder !== null) await this.add(path, join(folder, 'package.json'));
 
     const text = readFileSync(path, 'utf8');
     const code = await plainCode(path, text);

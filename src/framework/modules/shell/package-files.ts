@@ -22,7 +22,8 @@ const PRIVATE_KEY =
 const CODE = /\.(?:[cm]?[jt]sx?|wasm|node)$/;
 const SEARCHED_BYTES = MIB;
 
-const reported = new Set<string>();
+/** The paths of the files that have stayed at home, by their names among the packages. */
+const secrets = new Map<string, string>();
 
 function startOf(path: string): string {
   const bytes = Buffer.allocUnsafe(SEARCHED_BYTES);
@@ -48,12 +49,23 @@ function isSecret(folder: string, path: string): boolean {
 }
 
 /** Loaders such as dotenv ignore a missing file, so its absence would change results without a word. */
-function reportSecret(path: string): void {
-  if (reported.has(path)) return;
+function reportSecret({ name, path }: TreeEntry): void {
+  const isKnown = [...secrets.values()].includes(path);
+  secrets.set(name, path);
+  if (isKnown) return;
 
-  reported.add(path);
-  const hint = 'if your code needs its values, pass them as variables or options; else name it in .meteignore';
+  const hint = 'if your code needs it, send it with "files" or --file; else name it in .meteignore';
   process.emitWarning(`${JSON.stringify(path)} is not sent, because it may hold credentials; ${hint}`, 'MeteWarning');
+}
+
+/** Whether `filesOfPackage` has left out credentials at a place. */
+export function hasSecrets(place: string): boolean {
+  return [...secrets.keys()].some((name) => name.startsWith(`${place}/`));
+}
+
+/** The path of a file that has stayed at home, if a text from an agent names it. */
+export function secretIn(text: string): string | undefined {
+  return [...secrets].find(([name]) => text.includes(`${PACKAGES_FOLDER}/${name}`))?.[1];
 }
 
 /** `place`: its path, which begins with `node_modules/`. Throws MeteError INVALID_ARGUMENT. */
@@ -74,7 +86,7 @@ export function* filesOfPackage(folder: string, place: string): Generator<TreeEn
     for (const entry of walk.entriesOf(folder, place)) {
       if (entry.kind !== 'file') continue;
 
-      if (isLinked && isSecret(folder, entry.path)) reportSecret(entry.path);
+      if (isLinked && isSecret(folder, entry.path)) reportSecret(entry);
       else yield entry;
     }
   } catch (cause) {
@@ -92,4 +104,9 @@ export function forExecutors(files: readonly TreeEntry[]): TreeEntry[] {
     bytes,
     ...(content && { content }),
   }));
+}
+
+/** Those of the files that have stayed at home which the user sends, at their places in the packages. */
+export function secretsAmong(sent: readonly TreeEntry[]): Pick<TreeEntry, 'name' | 'path'>[] {
+  return [...secrets].flatMap(([name, path]) => (sent.some((one) => one.path === path) ? [{ name, path }] : []));
 }

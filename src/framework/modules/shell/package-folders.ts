@@ -4,6 +4,7 @@ import Module from 'node:module';
 import { dirname, join, resolve, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
+import { nearestPackage } from '../worker/nearest-package.js';
 import type { Loader } from '../worker/node-loader.js';
 
 export interface Package {
@@ -115,9 +116,8 @@ export function peerNamesOf(folder: string): string[] {
 
 /** Whether the nearest manifest says that .js is an ES module. */
 export function hasModuleType(path: string): boolean {
-  let folder = dirname(path);
-  while (!existsSync(join(folder, 'package.json')) && dirname(folder) !== folder) folder = dirname(folder);
-  return manifestOf(folder).type === 'module';
+  const folder = nearestPackage(dirname(path));
+  return folder !== null && manifestOf(folder).type === 'module';
 }
 
 /** Whether `require` loads a file as CommonJS. Some packages have ES modules for bundlers in files that end in .js. */

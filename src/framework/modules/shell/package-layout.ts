@@ -1,8 +1,8 @@
 /** Arranges packages as npm does: each at the top of `node_modules`, unless another version is in its way. */
 import { invalid } from '../../../base/errors.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
-import type { InstalledPackage } from '../worker/sent-code.js';
-import { filesOfPackage } from './package-files.js';
+import { type InstalledPackage, portableOf, type SentPackages } from '../worker/sent-code.js';
+import { filesOfPackage, hasSecrets } from './package-files.js';
 import { isNative, type Package } from './package-folders.js';
 
 /** Nesting is this deep only if versions of packages depend on each other in a cycle. */
@@ -10,9 +10,8 @@ const MAX_NESTING = 20;
 export const TOP = 'node_modules/';
 export const NESTED = '/node_modules/';
 
-export interface Shipment {
+export interface Shipment extends Pick<SentPackages, 'installed' | 'incomplete'> {
   readonly files: readonly TreeEntry[];
-  readonly installed: readonly InstalledPackage[];
 }
 
 interface Graph {
@@ -56,8 +55,10 @@ export class PackageLayout {
       return { name, path, folder, hasCopy: this.hasCopy({ name, folder }) };
     });
 
+    const files = all.flatMap(({ path, folder, hasCopy }) => (hasCopy ? [...filesOfPackage(folder, path)] : []));
     return {
-      files: all.flatMap(({ path, folder, hasCopy }) => (hasCopy ? [...filesOfPackage(folder, path)] : [])),
+      files,
+      incomplete: all.flatMap(({ path, folder }) => (hasSecrets(path) ? [[portableOf(folder), path] as const] : [])),
       installed: all.filter(({ folder, hasCopy }) => !hasCopy || isNative(folder)),
     };
   }

@@ -25,9 +25,9 @@ function* archiveOf(onDemand: OnDemand, request: Buffer): Generator<Uint8Array> 
     const shipment = onDemand.shipmentOf(parseLimitedJson(request.toString(), MAX_VALUES.item) as Wanted);
     if (shipment === null) return;
 
-    const { files, installed } = shipment;
+    const { files, ...facts } = shipment;
     for (const file of files) yield* tarEntry(file);
-    yield* tarEntry(generatedEntry(INSTALLED_ENTRY, JSON.stringify({ installed, platform: platformName() })));
+    yield* tarEntry(generatedEntry(INSTALLED_ENTRY, JSON.stringify({ ...facts, platform: platformName() })));
   } catch (error) {
     yield* tarEntry(generatedEntry(FAILURE_ENTRY, errorMessage(error)));
   }

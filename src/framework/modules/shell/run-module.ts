@@ -42,7 +42,7 @@ import type { ClientAddress } from '../worker/client-address.js';
 import { ownPlaceVariables, placeVariables } from '../worker/sent-places.js';
 import { encodeValue } from '../worker/values.js';
 import { errorDetails, inputDetails } from './failure-details.js';
-import { withFileHint } from './missing-file.js';
+import { MODULE_FIXES, withFileHint } from './missing-file.js';
 import { PackageServer } from './package-server.js';
 import { withConditions, withZone } from './program-settings.js';
 import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
@@ -316,8 +316,6 @@ function failureDescriber(
     const { thrown, input = -1 } = links.takeFailure(taskId) ?? {};
     const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
     const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];
-    return [withFileHint(mapStack(message), thrown, { name: '--file before the module', sent }), ...details].join(
-      '\n  ',
-    );
+    return [withFileHint(mapStack(message), thrown, { name: MODULE_FIXES.files, sent }), ...details].join('\n  ');
   };
 }

@@ -1,13 +1,12 @@
 /** The files that the user sends with a function or a module, and the folder for which their sandbox stands. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { nameInSandbox, readTree } from '../../task/shell/local-tree.js';
 import { generatedEntry, type TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { linkTree } from '../worker/link-trees.js';
-import { CARRIED_FOLDER, portablePath } from '../worker/sent-code.js';
+import { CARRIED_FOLDER, portableOf } from '../worker/sent-code.js';
 import { PATHS_FILE, type SentPaths, type Sources } from '../worker/sent-places.js';
 
 export interface SentFiles extends Sources {
@@ -41,7 +40,7 @@ export function pathsFile(paths: readonly string[]): TreeEntry[] {
   const all = paths.flatMap((given) => [...aliasesOf(given)].map((path) => ({ path, name: nameInSandbox(given) })));
   if (all.every(({ path, name }) => join(origin, name) === path)) return [];
 
-  const sent: SentPaths = all.map(({ path, name }) => [portablePath(pathToFileURL(path).href), name]);
+  const sent: SentPaths = all.map(({ path, name }) => [portableOf(path), name]);
   return [generatedEntry(PATHS_FILE, JSON.stringify(sent))];
 }
 

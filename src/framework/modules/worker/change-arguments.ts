@@ -19,15 +19,26 @@ export function changeArguments(object: object, name: string, change: Change): v
   });
 }
 
-/** In all forms of a function of `node:fs`. */
+/** Where `node:fs` may have a function: with a callback, synchronous, and with a promise. */
+export function formsOf(name: string): (readonly [object: object, key: string])[] {
+  return [
+    [fs, name],
+    [fs, `${name}Sync`],
+    [fs.promises, name],
+  ];
+}
+
 export function changeFileFunctions(name: string, change: Change): void {
-  changeArguments(fs, name, change);
-  changeArguments(fs, `${name}Sync`, change);
-  changeArguments(fs.promises, name, change);
+  for (const [object, key] of formsOf(name)) changeArguments(object, key, change);
 }
 
 /** The path of a string or a `file:` URL; null for other values. */
 export function pathIn(value: unknown): string | null {
   if (typeof value === 'string') return value;
   return value instanceof URL ? orElse(() => fileURLToPath(value), null) : null;
+}
+
+/** Of the second argument of `open`. */
+export function onlyReads(flags: unknown): boolean {
+  return typeof flags === 'number' ? flags === fs.constants.O_RDONLY : typeof flags !== 'string' || flags === 'r';
 }

@@ -13,10 +13,19 @@ import {
 import { dirname, join } from 'node:path';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { type ByteSource, tarEntries } from '../../../containers/archive/tar-entries.js';
-import { type ClientAddress, connectTo, NO_TIMEOUT } from './client-address.js';
+import { connectTo, NO_TIMEOUT } from './client-address.js';
 import { writeFrames } from './frames.js';
+import { addSentFiles } from './link-trees.js';
 import { installationsOf, useInstallations } from './load-code.js';
-import { FAILURE_ENTRY, INSTALLED_ENTRY, OWN_FOLDER, Question, type SentPackages, type Wanted } from './sent-code.js';
+import {
+  FAILURE_ENTRY,
+  type HookSettings,
+  INSTALLED_ENTRY,
+  OWN_FOLDER,
+  Question,
+  type SentPackages,
+  type Wanted,
+} from './sent-code.js';
 
 const TOP_PLACE = /^node_modules\/(?:@[^/]+\/)?[^/]+/;
 
@@ -49,8 +58,8 @@ function moveUnlessPresent(from: string, to: string): void {
 }
 
 /** A package appears in `root` whole, and after its dependencies. */
-export async function fetchInto(root: string, address: ClientAddress, wanted: Wanted): Promise<void> {
-  const socket = await connectTo(address, NO_TIMEOUT);
+export async function fetchInto({ root, address, sentPaths }: HookSettings, wanted: Wanted): Promise<void> {
+  const socket = await connectTo(address!, NO_TIMEOUT);
   const folder = mkdtempSync(join(root, 'fetch-'));
 
   try {
@@ -60,6 +69,8 @@ export async function fetchInto(root: string, address: ClientAddress, wanted: Wa
     if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read it');
 
     const sent = JSON.parse(readFileSync(join(folder, INSTALLED_ENTRY), 'utf8')) as SentPackages;
+    addSentFiles(folder, sent.incomplete, sentPaths);
+
     const installations = installationsOf(sent);
     useInstallations(folder, installations);
 

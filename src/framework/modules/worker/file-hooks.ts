@@ -1,9 +1,12 @@
 /** Leads the functions of `node:fs` to sent copies. Resolvers such as Prettier's search for packages with them. */
 import { randomUUID } from 'node:crypto';
-import fs from 'node:fs';
+import fs, { type Dir, type Dirent } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { types } from 'node:util';
 import { orElse } from '../../../base/or-else.js';
-import { type Change, changeArguments, changeFileFunctions, pathIn } from './change-arguments.js';
+import { type Change, changeArguments, changeFileFunctions, formsOf, onlyReads, pathIn } from './change-arguments.js';
+import { withEntries } from './listed-dir.js';
+import { FILE_NOTICES } from './notices.js';
 import type { Listed, OwnCopies } from './own-copies.js';
 import { usesRealPaths, withRealPaths } from './real-paths.js';
 import type { SentCopies, Use } from './sent-copies.js';
@@ -28,9 +31,7 @@ const WRITERS: Readonly<Record<string, readonly number[]>> = { link: [0, 1], ren
 const WITH_ONE_PATH =
   'appendFile chmod chown lchown lutimes mkdir mkdtemp openAsBlob readlink rm rmdir truncate unlink utimes watch writeFile';
 
-function onlyReads(flags: unknown): boolean {
-  return typeof flags === 'number' ? flags === fs.constants.O_RDONLY : typeof flags !== 'string' || flags === 'r';
-}
+let hasReportedCopy = false;
 
 function lead(copies: SentCopies, given: unknown[], at: number, use: Use): void {
   const path = usesRealPaths() ? null : pathIn(given[at]);
@@ -38,8 +39,14 @@ function lead(copies: SentCopies, given: unknown[], at: number, use: Use): void 
 
   const whole = resolve(path);
   const found = copies.find(whole, use);
+  if (found === whole) return;
+
   // A last slash matters in the prefix of `mkdtemp`.
-  if (found !== whole) given[at] = path.endsWith('/') ? `${found}/` : found;
+  given[at] = path.endsWith('/') ? `${found}/` : found;
+
+  if (hasReportedCopy || found !== copies.own?.copyOf(whole) || copies.own.sent.has(whole)) return;
+  hasReportedCopy = true;
+  FILE_NOTICES.post({ kind: 'copied-folder' });
 }
 
 /** Copies may be on another disk than the agent's files, where `rename` fails. So a file is moved beside its target. */
@@ -76,35 +83,57 @@ function hookWriters(copies: SentCopies, own: OwnCopies): void {
   }
 }
 
-/** A folder may have real files and copies. */
-function hookListing(object: object, name: string, own: OwnCopies): void {
-  const original = Reflect.get(object, name) as (...given: unknown[]) => unknown;
-
-  const apply = (target: typeof original, self: unknown, given: unknown[]): unknown => {
+/** A folder may have real files and copies. `complete` replaces what a function has found in it. */
+function hookListing<T>(name: string, complete: (path: string, options: unknown, found: T) => T): void {
+  const apply = (target: (...given: unknown[]) => unknown, self: unknown, given: unknown[]): unknown => {
     const path = usesRealPaths() ? null : pathIn(given[0]);
     if (path === null || path.includes('node_modules')) return target.apply(self, given);
 
     const callback = given.at(-1);
     const options = typeof given[1] === 'function' ? undefined : given[1];
-    const complete = (found: Listed[]): Listed[] =>
-      withRealPaths(() => own.listing(resolve(path), [path, options], found));
+    const whole = (found: T): T => orElse(() => withRealPaths(() => complete(path, options, found)), found);
 
     if (typeof callback === 'function') {
-      const done = callback as (error: unknown, all?: Listed[]) => void;
-      return target.call(self, given[0], options, (error: unknown, found: Listed[]) =>
-        error === null
-          ? done(
-              null,
-              orElse(() => complete(found), found),
-            )
-          : done(error),
-      );
+      const done = callback as (error: unknown, all?: T) => void;
+      const answer = (error: unknown, found: T): void => (error === null ? done(null, whole(found)) : done(error));
+      return target.call(self, given[0], options, answer);
     }
 
-    const found = target.apply(self, given) as Listed[] | Promise<Listed[]>;
-    return Array.isArray(found) ? complete(found) : found.then(complete);
+    const found = target.apply(self, given) as T | Promise<T>;
+    return types.isPromise(found) ? found.then(whole) : whole(found);
   };
-  Reflect.set(object, name, new Proxy(original, { apply }));
+
+  for (const [object, key] of formsOf(name)) Reflect.set(object, key, new Proxy(Reflect.get(object, key), { apply }));
+}
+
+function hookListings(own: OwnCopies): void {
+  hookListing<Listed[]>('readdir', (path, options, found) => own.listing(resolve(path), [path, options], found));
+
+  hookListing<Dir>('opendir', (path, options, opened) => {
+    const folder = resolve(path);
+    if (!fs.existsSync(own.copyOf(folder))) return opened;
+
+    const typed = { ...(options as object), withFileTypes: true } as const;
+    const real = own.twinOf(folder) === null ? [] : fs.readdirSync(path, typed);
+    return withEntries(opened, own.listing(folder, [path, typed], real) as Dirent[]);
+  });
+}
+
+/** Node copies a tree in native code, unless it has a filter. With one, it uses the functions that have hooks. */
+function filterCopy(given: unknown[], own: OwnCopies): void {
+  const [path, options] = [pathIn(given[0]), given[2]];
+  if (path === null || typeof options !== 'object' || withRealPaths(() => own.twinOf(resolve(path))) === null) return;
+
+  const { filter = () => true, force = true } = { ...options } as fs.CopyOptions;
+  const prepare = (from: string, to: string): unknown => {
+    const isWanted = filter(from, to);
+
+    // Native code also replaces an existing file.
+    const isCopy = withRealPaths(() => own.find(resolve(from)) !== null) && fs.lstatSync(from).isFile();
+    if (isCopy && force && isWanted && !types.isPromise(isWanted)) orElse(() => fs.unlinkSync(to), undefined);
+    return isWanted;
+  };
+  given[2] = { ...options, filter: prepare };
 }
 
 export function hookFiles(copies: SentCopies): void {
@@ -122,7 +151,6 @@ export function hookFiles(copies: SentCopies): void {
   if (own === null) return;
 
   hookWriters(copies, own);
-  hookListing(fs, 'readdir', own);
-  hookListing(fs, 'readdirSync', own);
-  hookListing(fs.promises, 'readdir', own);
+  hookListings(own);
+  changeFileFunctions('cp', (given) => filterCopy(given, own));
 }

@@ -4,7 +4,11 @@ import * as fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
-import { PACKAGES_FOLDER } from './sent-code.js';
+import { type HookPlaces, PACKAGES_FOLDER, type SentPackages } from './sent-code.js';
+
+export function isBelow(folder: string, path: string): boolean {
+  return `${path}/`.startsWith(`${folder}/`);
+}
 
 function linkFile(from: string, to: string): void {
   try {
@@ -42,4 +46,14 @@ export function linkPackages(root: string, folder: string): void {
   if (!fs.existsSync(packages)) return;
 
   orElse(() => fs.symlinkSync(relative(folder, packages), join(folder, 'node_modules')), undefined);
+}
+
+/** Gives the packages in `root` those of their files that the user has sent with the option `files`. */
+export function addSentFiles(root: string, packages: SentPackages['incomplete'], sent: HookPlaces['sentPaths']): void {
+  for (const [folder, place] of packages) {
+    for (const [here, there] of sent) {
+      if (isBelow(there, folder)) linkTree(here + folder.slice(there.length), join(root, place));
+      else if (isBelow(folder, there)) linkTree(here, join(root, place) + there.slice(folder.length));
+    }
+  }
 }

@@ -8,7 +8,8 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import type { ClientAddress } from './client-address.js';
-import { watchEnvFiles } from './env-watch.js';
+import { NAMES_ENV_FILE, watchFiles } from './file-watch.js';
+import { addSentFiles } from './link-trees.js';
 import { useOriginalTexts } from './original-texts.js';
 import { needsCopies } from './real-or-copies.js';
 import { withRealPaths } from './real-paths.js';
@@ -115,6 +116,7 @@ export async function loadCode(
   const usesCopies = await needsCopies(root, packages.ownFiles, address);
   const folder = withRealPaths(() => placePackages(sandbox, packages));
   const places = withRealPaths(() => useSentPlaces(sandbox, join(root, OWN_FOLDER), packages, { usesCopies, warn }));
+  withRealPaths(() => addSentFiles(root, packages.incomplete, places.sentPaths));
   useOriginalTexts();
 
   const file = join(folder, `${sha256}.mjs`);
@@ -122,7 +124,7 @@ export async function loadCode(
 
   const code = Buffer.from(bytes!).toString();
   if (address !== undefined) useHooks({ ...places, root, address }, file, code);
-  if (packages.key !== '' || /['"`/]\.env\b|loadEnvFile/.test(code)) watchEnvFiles();
+  watchFiles(places.codeFolders, packages.key !== '' || NAMES_ENV_FILE.test(code));
 
   try {
     return ((await import(pathToFileURL(file).href)) as { default: unknown }).default;

@@ -8,10 +8,10 @@ import { MeteError } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
 import type { AnyModule, RunContext } from '../../../modules/definition.js';
 import { type ClientAddress, connectTo } from './client-address.js';
-import { onMissingEnvFile } from './env-watch.js';
 import { frameReader, type SentFrame, writeFrames } from './frames.js';
 import { loadCode } from './load-code.js';
 import { type RunFailure, RunnerFrame, type RunnerPart, type RunnerPiece } from './module-wire.js';
+import { FILE_NOTICES } from './notices.js';
 import { forwardOutput } from './output.js';
 import type { SentCode } from './sent-code.js';
 import { decodeValue, encodeValue } from './values.js';
@@ -108,7 +108,9 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   const startMs = performance.now();
   const channel = await channelTo(piece);
   let input: number | undefined;
-  onMissingEnvFile((missing) => channel.send([RunnerFrame.MISSING_ENV, 0, encodeValue(missing, 'file')]));
+  const endNotices = FILE_NOTICES.subscribe((one) =>
+    channel.send([RunnerFrame.FILE_NOTICE, 0, encodeValue(one, 'file')]),
+  );
 
   try {
     const module = await loadModule(piece);
@@ -127,6 +129,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
     if (thrown instanceof MeteError) thrown.stack = thrown.message;
     throw thrown;
   } finally {
+    endNotices();
     await channel.flush();
   }
 }

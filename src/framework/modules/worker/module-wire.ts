@@ -25,8 +25,8 @@ export const RunnerFrame = {
   FAILURE: 1,
   /** The framework responds with the same frame, so it has all frames before it. */
   SYNC: 2,
-  /** A `MissingEnvFile`. */
-  MISSING_ENV: 3,
+  /** A `FileNotice`. */
+  FILE_NOTICE: 3,
 } as const;
 
 /** What the status of a failed task cannot carry. */

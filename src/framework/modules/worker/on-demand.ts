@@ -4,15 +4,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import threads, { type MessagePort } from 'node:worker_threads';
 import { errorMessage } from '../../../base/errors.js';
-import type { ClientAddress } from './client-address.js';
-import { postFetchNotice } from './fetch-notices.js';
+import { FETCH_NOTICES } from './notices.js';
 import { withRealPaths } from './real-paths.js';
 import { HOOKS_FILE, type HookSettings, INDEX_FILE, type SentIndex, type Wanted } from './sent-code.js';
 
 interface Download {
-  readonly address: ClientAddress;
+  readonly settings: HookSettings;
   readonly wanted: Wanted;
-  readonly root: string;
   /** Gets the message of an error. */
   readonly port: MessagePort;
   readonly ended: Int32Array;
@@ -33,11 +31,11 @@ export function moduleWith(root: string, code: string): URL {
 
 /** The main function of the thread that downloads. */
 export async function download(): Promise<void> {
-  const { address, wanted, root, port, ended } = threads.workerData as Download;
+  const { settings, wanted, port, ended } = threads.workerData as Download;
 
   // Most threads and forks fetch nothing, and need not load HTTP.
   await import('./fetch-package.js')
-    .then(({ fetchInto }) => fetchInto(root, address, wanted))
+    .then(({ fetchInto }) => fetchInto(settings, wanted))
     .catch((error: unknown) => port.postMessage(errorMessage(error)));
 
   Atomics.store(ended, 0, 1);
@@ -77,20 +75,20 @@ export class OnDemand {
   }
 
   private fetch(wanted: Wanted, subject: string): void {
-    const { address, root } = this.settings;
+    const { settings } = this;
     const { port1, port2: port } = new threads.MessageChannel();
     const ended = new Int32Array(new SharedArrayBuffer(4));
-    const workerData: Download = { address: address!, wanted, root, port, ended };
+    const workerData: Download = { settings, wanted, port, ended };
 
     // The user's preloads have no part in a download, and their failure would leave its caller waiting.
     const env = { ...process.env, NODE_OPTIONS: '' };
     const options = { workerData, transferList: [port], execArgv: ['--preserve-symlinks'], env };
-    new Worker(moduleWith(root, 'await own.download();'), options).unref();
+    new Worker(moduleWith(settings.root, 'await own.download();'), options).unref();
 
     const startMs = performance.now();
-    postFetchNotice(null);
+    FETCH_NOTICES.post(null);
     Atomics.wait(ended, 0, 0);
-    postFetchNotice(performance.now() - startMs);
+    FETCH_NOTICES.post(performance.now() - startMs);
 
     const failure = threads.receiveMessageOnPort(port1);
     if (failure !== undefined) throw new Error(`cannot fetch ${subject}: ${String(failure.message)}`);

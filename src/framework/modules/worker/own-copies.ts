@@ -30,15 +30,19 @@ export class OwnCopies {
     readonly sent: ReadonlySet<string>,
   ) {}
 
+  copyOf(path: string): string {
+    return this.ownFolder + path;
+  }
+
   /** Null: the path is the agent's. */
   find(path: string): string | null {
-    const copy = this.ownFolder + path;
+    const copy = this.copyOf(path);
     return this.sent.has(path) || (fs.existsSync(copy) && !fs.existsSync(path)) ? copy : null;
   }
 
   /** For a path that may be created. */
   findTarget(path: string): string | null {
-    return this.find(path) ?? (this.find(dirname(path)) === null ? null : this.ownFolder + path);
+    return this.find(path) ?? (this.find(dirname(path)) === null ? null : this.copyOf(path));
   }
 
   /** For a recursive `mkdir`. It creates real folders where it may, since programs and native code see only those. */
@@ -48,7 +52,7 @@ export class OwnCopies {
       () => fs.accessSync(fs.existsSync(next) ? next : dirname(next), fs.constants.W_OK) === undefined,
       false,
     );
-    return isWritable || this.find(next) === null ? null : this.ownFolder + path;
+    return isWritable || this.find(next) === null ? null : this.copyOf(path);
   }
 
   /** Programs may create whole trees in `codeFolders`. Elsewhere, a missing path may be one of another machine. */
@@ -56,18 +60,18 @@ export class OwnCopies {
     const isBesideCode = codeFolders.some((folder) => `${path}/`.startsWith(`${folder}/`));
     if (isBesideCode) return this.find(path) !== null || this.find(firstMissing(path)) !== null;
 
-    return this.find(path) !== null && orElse(() => fs.statSync(this.ownFolder + path).isFile(), false);
+    return this.find(path) !== null && orElse(() => fs.statSync(this.copyOf(path)).isFile(), false);
   }
 
   /** The copy of a folder that the agent has, too; else null. */
   twinOf(path: string): string | null {
-    const copy = this.ownFolder + path;
+    const copy = this.copyOf(path);
     return fs.existsSync(`${copy}/`) && fs.existsSync(path) ? copy : null;
   }
 
   /** Completes what `readdir` has found at the place to which `folder` leads. `given`: its arguments. */
   listing(folder: string, given: readonly [path: string, options: unknown], found: readonly Listed[]): Listed[] {
-    const copy = this.ownFolder + folder;
+    const copy = this.copyOf(folder);
     if (!fs.existsSync(copy)) return [...found];
 
     const real = this.twinOf(folder) === null ? [] : found;

@@ -11,6 +11,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads from 'node:worker_threads';
 import { pathIn } from './change-arguments.js';
 import { hookFiles } from './file-hooks.js';
+import { watchFiles } from './file-watch.js';
 import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
 import { download, hooksUrl, moduleWith, OnDemand } from './on-demand.js';
@@ -166,6 +167,7 @@ function install(settings: HookSettings, bundle?: Script): void {
 
   beforeScript ??= installHooks(settings);
   beforeScript(bundle ?? mainScript());
+  if (bundle === undefined && !threads.isMainThread) watchFiles(settings.codeFolders, true);
 }
 
 export default { install, download, importHook };

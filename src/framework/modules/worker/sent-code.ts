@@ -1,4 +1,5 @@
 /** What a client sends to a worker thread so that it can load a bundle: the code, and the packages outside of it. */
+import { pathToFileURL } from 'node:url';
 import type { ClientAddress } from './client-address.js';
 
 /** A package that agents may have installed themselves: one with native code, or one that the user has named. */
@@ -16,6 +17,8 @@ export interface SentPackages {
   /** The folders of `node_modules` that the bundle imports from. */
   readonly imports: readonly string[];
   readonly installed: readonly InstalledPackage[];
+  /** The linked packages that travel without their credentials: the `portablePath` of each, and its place. */
+  readonly incomplete: readonly (readonly [folder: string, place: string])[];
   /** The `portablePath` of the user's own code that travels as files. */
   readonly ownFiles: readonly string[];
   /** The `portablePath` of each bundled module of the user that reads its own path, or computes a request. */
@@ -31,6 +34,7 @@ export interface SentPackages {
 export const NO_PACKAGES: SentPackages = {
   imports: [],
   installed: [],
+  incomplete: [],
   ownFiles: [],
   placedModules: [],
   linked: [],
@@ -58,7 +62,7 @@ export const HOOKS_FILE = 'hooks.cjs';
 export const INDEX_FILE = 'index.json';
 /** Beside them: installs the hooks in a thread or fork. */
 export const PRELOAD_FILE = 'preload.cjs';
-/** The last entry of the archive with a package on demand: `installed` and `platform` of its packages, as JSON. */
+/** The last entry of the archive with a package on demand: `installed`, `incomplete` and `platform`, as JSON. */
 export const INSTALLED_ENTRY = 'installed.json';
 /** In its place if the client has failed: the message of the error. */
 export const FAILURE_ENTRY = 'failure.txt';
@@ -104,6 +108,8 @@ export interface HookPlaces {
   readonly workingDirectory: string;
   /** The folders of the agent that stand for one of the client, from the innermost. */
   readonly folders: readonly (readonly [here: string, there: string])[];
+  /** The paths of the option `files`. */
+  readonly sentPaths: readonly (readonly [here: string, there: string])[];
 }
 
 export interface HookSettings extends HookPlaces {
@@ -116,6 +122,10 @@ export interface HookSettings extends HookPlaces {
 /** The path of a `file:` URL as all platforms can have it below a folder: with slashes, and none at its end. */
 export function portablePath(url: string): string {
   return decodeURIComponent(new URL(url).pathname).replace(/\/$/, '');
+}
+
+export function portableOf(path: string): string {
+  return portablePath(pathToFileURL(path).href);
 }
 
 /** The package of a request such as `a/b.js`; null for a path or a URL. */

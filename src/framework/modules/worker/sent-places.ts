@@ -18,7 +18,7 @@ import { orElse } from '../../../base/or-else.js';
 import { logsOf } from '../../../containers/sandbox/log-folder.js';
 import { MIRROR_FOLDER, WORKING_FOLDER_VARIABLE } from '../../../containers/sandbox/working-folder.js';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
-import { linkPackages, linkTree } from './link-trees.js';
+import { isBelow, linkPackages, linkTree } from './link-trees.js';
 import { withRealPaths } from './real-paths.js';
 import { CARRIED_FOLDER, type HookPlaces, PACKAGES_FOLDER, portablePath, type SentPackages } from './sent-code.js';
 import { shareModules } from './shared-modules.js';
@@ -35,10 +35,6 @@ interface Place {
   readonly filename: string;
   readonly dirname: string;
   readonly url: string;
-}
-
-function isBelow(folder: string, path: string): boolean {
-  return `${path}/`.startsWith(`${folder}/`);
 }
 
 /** Absolute paths on the client: the origin, and those of the option `files`. */
@@ -120,7 +116,9 @@ class SentPlaces {
     const { origin, ownFolder, usesCopies, workingDirectory } = this;
     const folders: [string, string][] = [[ownFolder, '']];
     if (origin !== undefined) folders.push([this.mirror, ''], [workingDirectory, origin]);
-    return { ownFolder, usesCopies, workingDirectory: process.cwd(), folders };
+
+    const sentPaths = this.paths.map(([sent, name]) => [join(workingDirectory, name), sent] as const);
+    return { ownFolder, usesCopies, workingDirectory: process.cwd(), folders, sentPaths };
   }
 
   /** If one of these modules is in the working directory, adds what was sent at the paths by which it knows them. */

@@ -40,8 +40,8 @@ export const Frame = {
   FETCHING: 15,
   /** That wait has ended. The number is its time in milliseconds. */
   FETCHED: 16,
-  /** A `MissingEnvFile`. */
-  MISSING_ENV: 17,
+  /** A `FileNotice`. */
+  FILE_NOTICE: 17,
 } as const;
 
 export interface Failure {

@@ -7,8 +7,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { startTimer } from '../../../base/long-timer.js';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
-import { onMissingEnvFile } from '../../../framework/modules/worker/env-watch.js';
-import { onFetchNotice } from '../../../framework/modules/worker/fetch-notices.js';
+import { FETCH_NOTICES, FILE_NOTICES } from '../../../framework/modules/worker/notices.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
@@ -82,15 +81,16 @@ class LeaseWorker {
     const endOutput = forwardOutput(socket, (index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
     });
-    const endNotices = onFetchNotice((ms) =>
+    const endFetchNotices = FETCH_NOTICES.subscribe((ms) =>
       this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]),
     );
-    onMissingEnvFile((missing) => this.send([Frame.MISSING_ENV, 0, encodeValue(missing, 'file')]));
+    const endFileNotices = FILE_NOTICES.subscribe((one) => this.send([Frame.FILE_NOTICE, 0, encodeValue(one, 'file')]));
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
     endOutput();
-    endNotices();
+    endFetchNotices();
+    endFileNotices();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);

@@ -4,7 +4,7 @@
  * may have to start a driver itself.
  */
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
@@ -18,8 +18,11 @@ import {
   bundleModule,
   type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
+import { MODULE_FIXES, reportFile } from '../../../../framework/modules/shell/missing-file.js';
+import { secretsAmong } from '../../../../framework/modules/shell/package-files.js';
 import { withConditions, withZone } from '../../../../framework/modules/shell/program-settings.js';
 import { sourcesOf } from '../../../../framework/modules/shell/sent-files.js';
+import { NAMES_ENV_FILE } from '../../../../framework/modules/worker/file-watch.js';
 import { CARRIED_FOLDER } from '../../../../framework/modules/worker/sent-code.js';
 import { placeVariables } from '../../../../framework/modules/worker/sent-places.js';
 import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
@@ -219,6 +222,21 @@ function returnsOut({ isDetached, fields: { restart, schedule, count = 1, indice
   return !isDetached && restart !== 'always' && (schedule ?? indices) === undefined && count === 1;
 }
 
+/** This process is gone when the code looks for a `.env`, so the text of the code must tell. */
+function warnOfEnvFile(
+  { code }: ModuleBundle,
+  { entries }: LocalFiles,
+  { fields }: DetachedRequest,
+  { err }: CommandContext,
+): void {
+  const path = resolve('.env');
+  if (entries.some((one) => one.path === path) || !NAMES_ENV_FILE.test(Buffer.from(code).toString())) return;
+
+  const variables = Object.keys(fields['env'] ?? {});
+  const notice = { kind: 'missing-env', path, fromWorkingDirectory: '.env', variables } as const;
+  reportFile(notice, MODULE_FIXES, (text) => err(`mete: warning: ${text}`));
+}
+
 /** Returns the exit code. Throws MeteError for errors in the module, its options or its inputs. */
 export async function detachModule(given: DetachedRequest, context: CommandContext): Promise<number> {
   const { request, rest, config, driverResources, agents, resources } = given;
@@ -236,7 +254,8 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
     }
     const isBuiltIn = builtInModules().includes(request.module);
     const code = isBuiltIn ? null : await packCode(bundle, directory);
-    const packages = bundle.files.map(({ path, name }) => packed(path, name));
+    const carried = await carriedFiles(request.files, directory, context);
+    const packages = [...bundle.files, ...secretsAmong(carried.entries)].map(({ path, name }) => packed(path, name));
     const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
     const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken, context);
     const { copies, out } = request;
@@ -248,7 +267,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),
     ];
-    const carried = await carriedFiles(request.files, directory, context);
+    warnOfEnvFile(bundle, carried, given, context);
     const places = request.files.length === 0 ? {} : placeVariables(sourcesOf(request.files), bundle.packages);
     const submitted = await submitModule(
       given,

@@ -1,0 +1,55 @@
+/** What hooks report to the thread of their call, from that thread or from one that it has started. */
+import { channel } from 'node:diagnostics_channel';
+import { BroadcastChannel } from 'node:worker_threads';
+
+/** A use of a file that may give another result than on the client. */
+export type FileNotice =
+  | {
+      readonly kind: 'missing-env';
+      readonly path: string;
+      readonly fromWorkingDirectory: string;
+      /** The names of the variables that the thread has. */
+      readonly variables: readonly string[];
+    }
+  | { readonly kind: 'unsent-file'; readonly path: string; readonly fingerprint: string; readonly readMs: number }
+  | { readonly kind: 'copied-folder' };
+
+class Notices<T> {
+  private readonly name: string;
+
+  constructor(subject: string) {
+    // The thread of a call has this variable from its executor, and the threads that it starts inherit it.
+    this.name = `mete.${subject}.${process.env['METE_THREAD'] ?? ''}`;
+  }
+
+  post(notice: T): void {
+    // Code may block its thread, which would receive a broadcast only afterwards.
+    if (channel(this.name).hasSubscribers) return channel(this.name).publish(notice);
+
+    const ofOthers = new BroadcastChannel(this.name);
+    ofOthers.postMessage(notice);
+    ofOthers.close();
+  }
+
+  /** The result ends the subscription. */
+  subscribe(listener: (notice: T) => void): () => void {
+    const receive = (notice: unknown): void => listener(notice as T);
+    const ofThisThread = channel(this.name);
+    const ofOthers = new BroadcastChannel(this.name);
+    ofOthers.onmessage = (event: unknown): void => receive((event as { data: unknown }).data);
+    ofThisThread.subscribe(receive);
+
+    return () => {
+      ofOthers.close();
+      ofThisThread.unsubscribe(receive);
+    };
+  }
+}
+
+/**
+ * Null: a fetch on demand begins. Else it has ended after so many milliseconds. The client may be paused, so that wait
+ * must not count toward the timeout of the call.
+ */
+export const FETCH_NOTICES = new Notices<number | null>('fetch');
+
+export const FILE_NOTICES = new Notices<FileNotice>('file');
