@@ -50,7 +50,7 @@ export class BenchMaster {
       allocator: { engine, seed: 1 },
       ...settings,
     });
-    this.state.sendsColumns = true;
+    this.state.sendsFastForms = true;
   }
 
   recover(registry: RegistrySnapshot): void {
