@@ -2,7 +2,6 @@
  * Requests of equal size for different agents (docs/internals/allocator/demand.md). A launch does not say which of them
  * it is for, so only the sum of their counts is certain. If one has too many tasks, another has too few.
  */
-import { equalQuantities } from '../../resources/quantities.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { RequestRecord } from '../model.js';
 import { isPlanned } from './demand.js';
@@ -16,15 +15,14 @@ function waitingOf({ demand, launched }: Offered, index: number): number {
 }
 
 /** The other requests whose launches may have been confused with those of this one. */
-function confusedWith({ demand, doubts }: Offered, index: number): number[] {
+function confusedWith(offered: Offered, index: number): number[] {
+  const { demand, doubts } = offered;
   if (doubts[index] === 'none') return [];
 
   const { resources, priority = 0 } = demand[index]!;
-  return [...demand.keys()].filter((other) => {
-    const request = demand[other]!;
-    if (other === index || doubts[other] === 'none' || (request.priority ?? 0) !== priority) return false;
-    return equalQuantities(request.resources, resources);
-  });
+  return offered
+    .ofSize(resources)
+    .filter((other) => other !== index && doubts[other] !== 'none' && (demand[other]!.priority ?? 0) === priority);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Corrects the wanted tasks of a client when it answers or returns an offer (docs/internals/allocator/demand.md). */
-import { equalQuantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
+import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
@@ -10,7 +10,7 @@ import { countTasks, isPlanned, setDeclined, takeTasks } from './demand.js';
 import { changeWanted, mostWanted } from './demand-changes.js';
 import { inferLater, noteReturn } from './inferred-launches.js';
 import { offeredTasksOf } from './new-offers.js';
-import type { CountedOffer } from './offered-tasks.js';
+import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 
 /** An offer, or a part of one. */
 export interface OfferPart {
@@ -61,29 +61,48 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   offered.refutedSerial = Infinity;
   if (offered.uninferred.size > 0) offered.uninferred.clear();
 
-  const cut = offered.demand.map(() => 0);
-  let isKnown = true;
+  const cuts: number[][] = [];
   for (const offer of offers) {
     const counted = findWhole(client, agentId, offer);
-    isKnown &&= counted !== undefined;
-    counted?.tasks.forEach((count, index) => (cut[index]! += count));
-    if (counted !== undefined) offered.remove(counted);
+    if (counted === undefined) continue;
+
+    cuts.push(counted.tasks);
+    offered.remove(counted);
   }
 
   // An unknown offer is older than the demand, which may have been stated without the tasks of this answer.
-  const launched = isKnown ? tasksOfLaunches(state, client, agentId, launches, cut) : null;
+  if (cuts.length < offers.length) return false;
+
+  const cut = cuts.length === 1 ? cuts[0]! : offered.demand.map((_, index) => sumAt(cuts, index));
+  const agent = state.agents.get(agentId);
+  const launched = tasksOfLaunches(offered, agent, launches, cut);
   if (launched === null) return false;
 
-  launched.forEach((count, index) => (offered.launched[index]! += count));
-  const changes = cut.map((count, index) => count - launched[index]!);
-  const isLeftOver = (request: RequestRecord, index: number): boolean => {
-    return changes[index]! > 0 && rests.some(({ resources }) => countTasks(request, amountsFor(resources), 1) > 0);
-  };
-  const declined = offered.demand.flatMap((request, index) => (isLeftOver(request, index) ? [index] : []));
+  const changes = cut.slice();
+  for (const [index, count] of launched) {
+    offered.launched[index]! += count;
+    changes[index]! -= count;
+  }
+
+  const hasRoom = (index: number): boolean =>
+    rests.some(({ resources }) => countTasks(offered.demand[index]!, amountsFor(resources), 1) > 0);
+  const declined = positiveIn(changes).filter(hasRoom);
   if (declined.length > 0) noteDeclined(state, client);
-  updateSpares(offered, state.agents.get(agentId), declined, changes);
+
+  updateSpares(offered, agent, declined, changes);
   changeWanted(state, client, changes);
   return true;
+}
+
+function sumAt(lists: readonly number[][], index: number): number {
+  return lists.reduce((sum, list) => sum + list[index]!, 0);
+}
+
+/** The indices of the positive counts. */
+function positiveIn(counts: readonly number[]): number[] {
+  const indices: number[] = [];
+  for (let index = 0; index < counts.length; index++) if (counts[index]! > 0) indices.push(index);
+  return indices;
 }
 
 /**
@@ -92,27 +111,20 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
  * launches were of another request.
  */
 function tasksOfLaunches(
-  { agents }: AllocatorState,
-  client: Client,
-  agentId: string,
+  offered: OfferedTasks<RequestRecord>,
+  agent: AgentRecord | undefined,
   launches: readonly Launch[],
   cut: readonly number[],
-): number[] | null {
-  const offered = client.offered!;
+): Map<number, number> | null {
   const { demand, launched } = offered;
-  const agent = agents.get(agentId);
-  const tasks = demand.map(() => 0);
+  const tasks = new Map<number, number>();
 
   // The tasks of a gang start only on its own offers.
-  const waiting = demand.map(({ gang, count }, index) => (gang === true ? cut[index]! : count - launched[index]!));
-  const requestsOfSize = (resources: Resources): number[] => {
-    const size = amountsFor(resources);
-    return [...demand.keys()].filter((index) => {
-      const request = demand[index]!;
-      if (!equalQuantities(request.resources, size) || (request.gang === true && cut[index] === 0)) return false;
-      return agent === undefined || request.excludes?.(agent) !== true;
-    });
-  };
+  const isGang = (index: number): boolean => demand[index]!.gang === true;
+  const waitingOf = (index: number): number => (isGang(index) ? cut[index]! : demand[index]!.count - launched[index]!);
+  const mayLaunch = (index: number): boolean =>
+    (!isGang(index) || cut[index] !== 0) && (agent === undefined || demand[index]!.excludes?.(agent) !== true);
+  const requestsOfSize = (resources: Resources): number[] => offered.ofSize(amountsFor(resources)).filter(mayLaunch);
 
   for (const { resources, runningExecutor, count } of launches) {
     const matching = requestsOfSize(resources);
@@ -120,17 +132,17 @@ function tasksOfLaunches(
     if (matching.length === 0) return null;
 
     let left = count;
-    const countFor = (requests: readonly number[], limits: readonly number[]): void => {
-      for (const index of requests) {
-        const taken = Math.max(0, Math.min(left, Math.min(limits[index]!, waiting[index]!) - tasks[index]!));
-        tasks[index]! += taken;
-        left -= taken;
-      }
+    const countFor = (index: number, limit = Infinity): void => {
+      const before = tasks.get(index) ?? 0;
+      const taken = Math.max(0, Math.min(left, Math.min(limit, waitingOf(index)) - before));
+      tasks.set(index, before + taken);
+      left -= taken;
     };
+
     noteAmbiguous(offered, matching);
-    countFor(matching, cut);
-    countFor(matching, waiting);
-    if (left > 0) countFor(overcounted(offered, matching), waiting);
+    for (const index of matching) countFor(index, cut[index]);
+    if (left > 0) for (const index of matching) countFor(index);
+    if (left > 0) for (const index of overcounted(offered, matching)) countFor(index);
   }
   return tasks;
 }
@@ -151,7 +163,7 @@ export function countReturn(state: AllocatorState, client: Client, agentId: stri
   if (whole !== undefined) {
     offered.remove(whole);
     const changes = [...whole.tasks];
-    const declined = [...changes.keys()].filter((index) => changes[index]! > 0);
+    const declined = positiveIn(changes);
     updateSpares(offered, state.agents.get(agentId), declined, changes);
     changeWanted(state, client, changes);
     if (declined.length > 0) noteDeclined(state, client);

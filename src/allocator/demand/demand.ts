@@ -156,14 +156,24 @@ export function takeTasks(
   left: Map<string, number>,
   limitOf: (request: RequestRecord, index: number) => number,
 ): number[] {
+  let isUsedUp = false;
   return demand.map((request, index) => {
-    const limit = limitOf(request, index);
+    const limit = isUsedUp ? 0 : limitOf(request, index);
     if (limit <= 0 || (agent !== undefined && request.excludes?.(agent) === true)) return 0;
 
     const tasks = countTasks(request, left, limit);
-    if (tasks > 0) for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
+    if (tasks === 0) return 0;
+
+    for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
+    isUsedUp = isNothing(left);
     return tasks;
   });
+}
+
+/** Whether all amounts are 0. */
+export function isNothing(amounts: ReadonlyMap<string, number>): boolean {
+  for (const amount of amounts.values()) if (amount !== 0) return false;
+  return true;
 }
 
 /** How many tasks of a request fit into these amounts, at most `limit`. */

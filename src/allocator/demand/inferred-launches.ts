@@ -6,7 +6,7 @@ import { compareUtf8 } from '../../base/utf8.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
-import { isPlanned, takeTasks } from './demand.js';
+import { isNothing, isPlanned, takeTasks } from './demand.js';
 import { changeWanted } from './demand-changes.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 
@@ -133,5 +133,5 @@ function launchInOrder(
     return isPlanned(request) || request.gang === true ? 0 : waiting[index]!;
   });
   tasks.forEach((count, index) => (waiting[index]! -= count));
-  return [...left.values()].every((amount) => amount === 0) ? tasks : null;
+  return isNothing(left) ? tasks : null;
 }

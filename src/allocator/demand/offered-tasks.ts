@@ -2,6 +2,8 @@
  * What became of the tasks of one stated demand: the tasks that each open offer counts for, and those that were
  * launched (docs/internals/allocator/demand.md). A new demand starts with new counts.
  */
+import { groupBy } from '../../base/group-by.js';
+import { equalQuantities, type Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 
 /** The resources of an offer. Those of a run are unpacked only when they are read. */
@@ -30,7 +32,13 @@ export type Doubt = (typeof DOUBTS)[number];
 /** An agent's offers are searched for used ones whenever their number reaches a multiple of this. */
 const PRUNE_STEP = 64;
 
-export class OfferedTasks<Request extends { readonly wanted: number }> {
+function sumOf(amounts: Quantities): number {
+  let sum = 0;
+  for (const amount of amounts.values()) sum += amount;
+  return sum;
+}
+
+export class OfferedTasks<Request extends { readonly wanted: number; readonly resources: Quantities }> {
   /** The reported launches, by request. */
   readonly launched: number[];
   /** By request: how many more tasks are offered than wait, because some were launched on other offers. */
@@ -49,6 +57,8 @@ export class OfferedTasks<Request extends { readonly wanted: number }> {
   private readonly byAgent = new Map<string, CountedOffer[]>();
   /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
   private recent: CountedOffer[] = [];
+  /** The indices of the requests by the sum of their amounts; null until it is needed. */
+  private bySum: Map<number, number[]> | null = null;
 
   /** `isReported`: the caller reports the launches on each offer, so that none need to be inferred. */
   constructor(
@@ -90,6 +100,15 @@ export class OfferedTasks<Request extends { readonly wanted: number }> {
   /** The wanted tasks of a request, less its surplus. */
   balanceOf(index: number): number {
     return this.demand[index]!.wanted - this.surplus[index]!;
+  }
+
+  /** The indices of the requests whose tasks have exactly these amounts. */
+  ofSize(amounts: Quantities): number[] {
+    const { demand } = this;
+    this.bySum ??= groupBy([...demand.keys()], (index) => sumOf(demand[index]!.resources));
+
+    const candidates = this.bySum.get(sumOf(amounts)) ?? [];
+    return candidates.filter((index) => equalQuantities(demand[index]!.resources, amounts));
   }
 
   private index(): void {
