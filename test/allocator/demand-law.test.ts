@@ -185,3 +185,18 @@ test('offers that were used up are forgotten, although no call has answered them
   }
   assert.ok(allocator.snapshot().frameworks[0].offered.r.offers.length < 64);
 });
+
+test('with recoverResources, launches of one size do not move a task to a request for another agent', () => {
+  const allocator = new HierarchicalAllocator({ engine: ENGINES[0].factory });
+  const demand = [{ count: 2 }, { count: 5, agentId: 'a' }, { count: 2, agentId: 'b' }];
+  allocator.addAgent({ id: 'a', total: parseResources('cpus:64;mem:6400') });
+  allocator.addAgent({ id: 'b', total: parseResources('cpus:4;mem:400') });
+  allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: demand.map((one) => ({ ...one, resources: SMALL })) } });
+  const offered = (nowMs) => allocator.run(nowMs).offers.map((one) => `${one.agentId} ${one.resources.amount('cpus')}`);
+  assert.deepEqual(offered(0).sort(), ['a 7', 'b 2']);
+  assert.deepEqual(offered(500), []);
+
+  // The framework has used b for the first request, so it needs only five tasks on a.
+  allocator.recoverResources('f', 'a', 'r', parseResources('cpus:2;mem:200'), { refuseSeconds: 60 });
+  assert.deepEqual(offered(1000), ['b 2']);
+});

@@ -84,12 +84,25 @@ function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<R
   offers.forEach((offer, at) => {
     if (isWaiting && isUnanswered(offer)) return;
 
-    const tasks = inferred[at] ?? offer.tasks;
+    const launched = inferred[at] ?? offer.tasks;
+    const tasks = haveEqualSizes(offered, launched, offer.tasks) ? offer.tasks : launched;
     tasks.forEach((count, index) => (changes[index]! += offer.tasks[index]! - count));
     offer.tasks = tasks;
     offered.uninferred.delete(offer);
   });
   changeWanted(state, client, changes);
+}
+
+/**
+ * Whether two counts by request have equally many tasks of each size. The resources of an offer then cannot tell them
+ * apart.
+ */
+function haveEqualSizes(offered: OfferedTasks<RequestRecord>, a: readonly number[], b: readonly number[]): boolean {
+  const differenceAt = (index: number): number => a[index]! - b[index]!;
+  const isBalanced = ({ resources }: RequestRecord): boolean =>
+    offered.ofSize(resources).reduce((sum, index) => sum + differenceAt(index), 0) === 0;
+
+  return offered.demand.every((request, index) => differenceAt(index) === 0 || isBalanced(request));
 }
 
 /**
