@@ -126,7 +126,7 @@ export function createController(options: ControllerOptions): ControllerState {
     touched: new Set(),
     ending: new Set(),
     changedServices: new Set(),
-    lastNumber: options.findings?.restoredMs ?? 0,
+    lastNumber: options.findings?.lastLaunchMs ?? 0,
     amended: new Set(),
     isFlushDue: false,
     changedJobs: new Set(),

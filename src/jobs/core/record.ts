@@ -10,7 +10,7 @@ import { killAfter } from './health.js';
 import { setPhase } from './instances.js';
 import { deliver } from './notify.js';
 import type { Launch } from './placement.js';
-import { takeUnreported } from './restore/findings.js';
+import { takeUnstored } from './restore/findings.js';
 import { takeNotes } from './restore/take-notes.js';
 import type { ControllerState, Instance, Job } from './state.js';
 
@@ -51,7 +51,7 @@ export function recordOf(instance: Instance): StoredInstance {
 /** Collects the changes since the last write. */
 function takeOperations(state: ControllerState): JobOperation[] {
   const { changedJobs, removedJobs, changedInstances, principal, driver } = state;
-  const operations = takeUnreported(state.findings);
+  const operations = takeUnstored(state.findings);
   if (state.deletedJobs.length > 0) operations.push({ type: 'ADD_DELETED_JOBS', jobs: state.deletedJobs.splice(0) });
   const { frameworkId } = driver;
   if (frameworkId !== null && frameworkId !== state.storedFramework) {

@@ -286,6 +286,7 @@ export type JobOperation =
     }
   | { readonly type: 'SET_JOB_RESTORE'; readonly restore: StoredRestore }
   | { readonly type: 'SET_UNREPORTED_AGENTS'; readonly unreported: AgentId[] }
+  | { readonly type: 'SET_LAST_LAUNCH'; readonly lastLaunchMs: number }
   | { readonly type: 'ADD_DELETED_JOBS'; readonly jobs: readonly DeletedJob[] }
   /** Raises the highest number. */
   | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
@@ -347,6 +348,7 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
     case 'SET_JOB_RESTORE':
       return [RESTORE, LATE_AGENTS];
     case 'SET_UNREPORTED_AGENTS':
+    case 'SET_LAST_LAUNCH':
     case 'ADD_DELETED_JOBS':
       return [LATE_AGENTS];
   }
@@ -434,6 +436,9 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
       return true;
     case 'SET_UNREPORTED_AGENTS':
       amendLateAgents(registry, { unreported: operation.unreported });
+      return true;
+    case 'SET_LAST_LAUNCH':
+      amendLateAgents(registry, { lastLaunchMs: operation.lastLaunchMs });
       return true;
     case 'ADD_DELETED_JOBS':
       amendLateAgents(registry, { deleted: [...(registry.lateAgents?.deleted ?? []), ...operation.jobs] });

@@ -21,17 +21,19 @@ export type DeletedJob = Type.Static<typeof deletedJob>;
 export const lateAgents = object(
   {
     unreported: optional(longList(agentId, 'Agents of the backup that new volumes still wait for.')),
+    lastLaunchMs: optional(timeMs('The latest date in an id from before the restore, if it is later.', 'lastLaunch')),
     deleted: optional(longList(deletedJob, 'Their tasks end when an agent reports them; the oldest first.')),
   },
   'What jobs need to know when an agent reports late.',
 );
 export type LateAgents = Type.Static<typeof lateAgents>;
 
-/** Changes the lists, and omits empty ones. */
-export function amendLateAgents(registry: { lateAgents?: LateAgents }, lists: LateAgents): void {
-  const { unreported = [], deleted = [] } = { ...registry.lateAgents, ...lists };
+/** Changes some fields. Empty lists and the time 0 are omitted. */
+export function amendLateAgents(registry: { lateAgents?: LateAgents }, fields: LateAgents): void {
+  const { unreported = [], lastLaunchMs = 0, deleted = [] } = { ...registry.lateAgents, ...fields };
 
   delete registry.lateAgents;
   if (unreported.length > 0) registry.lateAgents = { unreported };
+  if (lastLaunchMs > 0) registry.lateAgents = { ...registry.lateAgents, lastLaunchMs };
   if (deleted.length > 0) registry.lateAgents = { ...registry.lateAgents, deleted: deleted.slice(-MAX_DELETED) };
 }

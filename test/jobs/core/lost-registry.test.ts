@@ -391,3 +391,26 @@ test('once all agents have reported, a later failover keeps a new volume waiting
   );
   assert.equal(on.job('db').state, 'RUNNING');
 });
+
+test('a database that was started while the clock was ahead is taken back after a restore and a failover', () => {
+  const on = twoAgents();
+  const restore = on.backUp();
+  settle(on, () => on.apply(OTHER));
+
+  // A leader that has started with a wrong clock dates the ids of tasks and volumes a day ahead.
+  on.cluster.jobs!.state.lastNumber += 86_400_000;
+  settle(on, () => on.apply(DB));
+  const [tasks, listed] = [on.tasks(), on.listed('db')];
+
+  settle(
+    on,
+    restore,
+    () => on.failOver(),
+    () => on.apply(DB),
+  );
+  assert.deepEqual([on.tasks(), on.listed('db'), on.job('db').state], [tasks, listed, 'RUNNING']);
+  assert.deepEqual(
+    on.view('db').volumes!.map(({ id }) => id),
+    listed,
+  );
+});

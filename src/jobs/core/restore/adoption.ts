@@ -253,6 +253,8 @@ export function adoptAllFindings(state: ControllerState, effects: ControllerEffe
   const { findings, principal } = state;
   if (findings === null) return;
 
+  state.lastNumber = Math.max(state.lastNumber, findings.lastLaunchMs);
+
   const isSkipping = findings.lastNumber > state.numbering.last || findings.skipped.last === 0;
   skipNumbers(state, findings.lastNumber);
   if (isSkipping) findings.skipped.last = state.numbering.last;

@@ -30,7 +30,7 @@ function ownsEarlierTasks(findings: Findings, { stored: { spec, createdMs } }: J
 export function noteDeletion(state: ControllerState, job: Job): void {
   const { findings, nowMs, principal, driver } = state;
   const isRecent = findings !== null && nowMs <= findings.restoredMs + UNKNOWN_AGENTS_MS;
-  const restoredMs = isRecent && ownsEarlierTasks(findings, job) ? findings.restoredMs : undefined;
+  const restoredMs = isRecent && ownsEarlierTasks(findings, job) ? findings.lastLaunchMs : undefined;
   if (restoredMs === undefined && !hasSilentAgents(state)) return;
 
   const role = roleOf(job);

@@ -44,6 +44,11 @@ export interface FoundVolume extends Found {
 export interface Findings extends AllEvidence {
   /** The backup was made at this time or later. */
   readonly backupMs: number;
+  /**
+   * Ids up to this date are from before the restore, and new ones are later. It is after `restoredMs` if a clock that
+   * was ahead has dated an id.
+   */
+  lastLaunchMs: number;
   /** The numbers that jobs may have got between backup and restore. */
   readonly skipped: { readonly first: number; last: number };
   /** The driver of the controllers is still reading the history. */
@@ -58,7 +63,7 @@ export interface Findings extends AllEvidence {
   isSettled: boolean;
   /** The agents of the backup that no leader has seen since, until their timeout; null before the first list. */
   unreported: readonly AgentId[] | null;
-  /** The registry lacks a change of that list. */
+  /** The registry lacks a change of that list, or of `lastLaunchMs`. */
   isUnstored: boolean;
   /** The jobs that users have deleted (deletions.ts), by name. */
   readonly deleted: Map<string, readonly DeletedJob[]>;
@@ -99,6 +104,7 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
   return {
     restoredMs: atMs,
     backupMs,
+    lastLaunchMs: Math.max(atMs, lateAgents?.lastLaunchMs ?? 0),
     skipped: { first, last: 0 },
     isHistoryAwaited: false,
     caughtUp: new Set(),
@@ -121,12 +127,16 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
   };
 }
 
-/** The write that stores the unreported agents, if they have changed. */
-export function takeUnreported(findings: Findings | null): JobOperation[] {
+/** The writes that tell the next leader about late agents, if there is news. */
+export function takeUnstored(findings: Findings | null): JobOperation[] {
   if (findings?.isUnstored !== true) return [];
 
   findings.isUnstored = false;
-  return [{ type: 'SET_UNREPORTED_AGENTS', unreported: [...(findings.unreported ?? [])] }];
+  const { unreported, lastLaunchMs, restoredMs } = findings;
+  return [
+    { type: 'SET_UNREPORTED_AGENTS', unreported: [...(unreported ?? [])] },
+    { type: 'SET_LAST_LAUNCH', lastLaunchMs: lastLaunchMs > restoredMs ? lastLaunchMs : 0 },
+  ];
 }
 
 /** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
@@ -136,8 +146,16 @@ export function ownerIn(id: string): { readonly name: string; readonly index: nu
 }
 
 /** Nothing starts during the grace period, so then the result does not depend on the clock of the restore. */
-export function predatesRestore({ isInGrace, restoredMs }: Findings, id: string): boolean {
-  return isInGrace || launchMsIn(id) <= restoredMs;
+export function predatesRestore({ isInGrace, lastLaunchMs }: Findings, id: string): boolean {
+  return isInGrace || launchMsIn(id) <= lastLaunchMs;
+}
+
+/** Lets an id that is found during the grace period predate the restore for good. */
+function noteLaunch(findings: Findings, id: string): void {
+  if (!findings.isInGrace || launchMsIn(id) <= findings.lastLaunchMs) return;
+
+  findings.lastLaunchMs = launchMsIn(id);
+  findings.isUnstored = true;
 }
 
 /** Whether a task that no instance has must keep running, because a job may still adopt it. */
@@ -169,6 +187,7 @@ export function collectFindings(findings: Findings, agent: Agent): void {
     if (owner === null) continue;
 
     const { name, index } = owner;
+    noteLaunch(findings, id);
     if (isOfDeletedJob(findings, name, task)) {
       findings.decided.add(id);
       tasks.get(name)?.delete(id);
@@ -188,6 +207,7 @@ export function collectFindings(findings: Findings, agent: Agent): void {
     const owner = ownerIn(id);
     if (owner === null || !predatesRestore(findings, id)) continue;
 
+    noteLaunch(findings, id);
     const role = resource.reservations?.at(-1)?.role ?? '*';
     const volume = { id, agent, resource, index: owner.index, principal, role };
     volumes.set(owner.name, (volumes.get(owner.name) ?? new Map<string, FoundVolume>()).set(id, volume));

@@ -88,7 +88,7 @@ export class RollbackWatch {
   private readonly jobs: JobRegistry;
   /** What the registry had when this leader loaded it. */
   private readonly lastNumber: number;
-  private readonly restoredMs: number;
+  private readonly lastLaunchMs: number;
   private readonly stamps = new Map<string, Stamp>();
   private readonly namesByNumber = new Map<number, string>();
   private readonly frameworks: ReadonlySet<FrameworkId>;
@@ -111,7 +111,7 @@ export class RollbackWatch {
     this.lastNumber = jobs.lastNumber;
     this.frameworks = new Set(jobs.frameworks.values());
     this.isNewRegistry = jobs.lastNumber + agents.size === 0;
-    this.restoredMs = findings?.isSettled === false ? Infinity : (findings?.restoredMs ?? 0);
+    this.lastLaunchMs = findings?.isSettled === false ? Infinity : (findings?.lastLaunchMs ?? 0);
     for (const { volumes } of identities.values()) for (const { id } of volumes) this.volumes.add(id);
     for (const [name, { job }] of jobs.jobs) {
       this.stamps.set(name, stampOf(job));
@@ -228,7 +228,7 @@ export class RollbackWatch {
   private isOrphan(task: Task): boolean {
     const { id, extras } = task;
     const number = stampIn(extras.labels)?.number ?? Infinity;
-    const wasKnown = number <= this.lastNumber && launchMsIn(id) > this.restoredMs && !this.isUnknown(task);
+    const wasKnown = number <= this.lastNumber && launchMsIn(id) > this.lastLaunchMs && !this.isUnknown(task);
     return wasKnown && this.present.find(ownerIn(id)!.name) === undefined;
   }
 
@@ -253,7 +253,7 @@ export function followRollback(state: ControllerState, effects: ControllerEffect
   if (findings === null || findings === state.findings) return;
 
   state.findings = findings;
-  state.lastNumber = Math.max(state.lastNumber, findings.restoredMs);
+  state.lastNumber = Math.max(state.lastNumber, findings.lastLaunchMs);
   for (const job of state.jobs.values()) {
     job.awaitsAgents = true;
     state.changedDemand.add(job);
