@@ -64,8 +64,6 @@ stage_setup() {
   need docker.io runc busybox-static containernetworking-plugins umoci skopeo docker-registry apache2-utils
   # Examples: a load balancer in front of services, the queues of BullMQ.
   need nginx-light redis-server libnss-systemd
-  # A command of the manual.
-  need jq
 
   # It runs `npm ci` first, unless node_modules is up to date.
   npm run --silent build -- --required

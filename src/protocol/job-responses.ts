@@ -143,11 +143,6 @@ export interface VolumeView {
   readonly resource: Readonly<Record<string, unknown>>;
 }
 
-/** A volume of a job that the registry lacks, and of which nothing else is left. */
-export interface MissingVolume extends VolumeView {
-  readonly job: string;
-}
-
 /** What `POST /apply` does, or would do, to a job. */
 export interface AppliedJob {
   readonly name: string;

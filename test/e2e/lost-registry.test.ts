@@ -5,12 +5,10 @@ import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { findProgram, ROOT } from '../../scripts/lib/process.mjs';
+import { ROOT } from '../../scripts/lib/process.mjs';
 import type { JobView, ListedService } from '../../src/protocol/job-responses.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { openGround, PROGRAM, waitFor } from './ground.js';
-
-const NO_JQ = findProgram(['jq']) === null && 'there is no jq on the PATH';
 
 /** Runs the manual's command that clears a test cluster. */
 async function clear({ ground, master }: Cluster): Promise<string> {
@@ -36,9 +34,12 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
 
   const volume = ['--volume-path', 'data', '--volume-size', '10MB'];
   const flags = ['--name', 'shop', '--restart', 'always', '--port', 'http', '--role', 'db', ...volume];
-  await mete('run', ...flags, '--', 'sh', '-c', 'echo open; exec sleep 987');
   const listed = async () => (await cluster.ask<ListedService>('/services/shop')).instances;
-  await waitFor('a healthy instance', async () => (await listed()).length === 1);
+  const runShop = async (): Promise<void> => {
+    await mete('run', ...flags, '--', 'sh', '-c', 'echo open; exec sleep 987');
+    await waitFor('a healthy instance', async () => (await listed()).length === 1);
+  };
+  await runShop();
 
   return {
     cluster,
@@ -46,6 +47,7 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
     watch: (...args: string[]) =>
       ground.start(['services', ...args, '--json', '--watch'], { env: { METE_MASTER: cluster.master } }),
     listed,
+    runShop,
     runs: (): boolean => ground.processes().some(({ command }) => command.includes('sleep 987')),
     /** Returns a function that restores the backup. */
     backUp: async () => {
@@ -57,20 +59,17 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
   };
 }
 
-test(
-  'a new registry never lists a service without its instance, and one command deletes all',
-  { skip: NO_JQ },
-  async (t) => {
-    const { cluster, listed, runs, loseRegistry } = await startShop(t, true);
-    const before = await listed();
+test('a new registry never lists a service without its instance, and one command deletes all', async (t) => {
+  const { cluster, listed, runs, loseRegistry } = await startShop(t, true);
+  const before = await listed();
 
-    await loseRegistry();
-    assert.deepEqual(await listed(), before);
+  await loseRegistry();
+  assert.deepEqual(await listed(), before);
 
-    assert.match(await clear(cluster), /deleted the volume of shop.0\ndeleted job shop/);
-    assert.equal(runs(), false);
-  },
-);
+  assert.match(await clear(cluster), /deleted the volume of shop.0\ndeleted job shop/);
+  assert.equal(runs(), false);
+  assert.equal(await clear(cluster), '');
+});
 
 test('the service of an agent that reports after a first job has its output, and can be stopped', async (t) => {
   const { cluster, mete, listed, runs, loseRegistry } = await startShop(t, true);
@@ -102,16 +101,18 @@ test('the command that has detached a one-time job takes it back, and other work
   assert.doesNotMatch(await mete('job', 'batch'), /lost its description/);
 });
 
-test('a lost job of which only a volume is left can be deleted with it', async (t) => {
-  const { cluster, mete, loseRegistry } = await startShop(t, true);
-  const missing = async () => (await cluster.ask<{ missing?: string[] }>('/jobs')).missing;
-  await mete('stop', 'shop');
+test('a volume that was kept on purpose outlives the deletion of a lost job of its name', async (t) => {
+  const { mete, runShop, loseRegistry } = await startShop(t, true);
+  const volumes = async () => (await mete('volume', 'show')).match(/shop\.0\.\w+/g);
+  await mete('delete', '--keep-volumes', 'shop');
+  const kept = await volumes();
+  await runShop();
 
   await loseRegistry();
-  await waitFor('the volume', async () => (await missing())?.join() === 'shop');
-  await assert.rejects(mete('delete', 'shop'), /only its volumes; use --volumes/);
-  assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\n');
-  await waitFor('its end', async () => (await missing()) === undefined);
+  assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\ndeleted job shop\n');
+  await assert.rejects(mete('delete', '--volumes', 'shop'), /NOT_FOUND/);
+  assert.equal(kept?.length, 1);
+  assert.deepEqual(await volumes(), kept);
 });
 
 test('a watch keeps the instances of an agent that a new registry has not heard of, until they end', async (t) => {
@@ -133,23 +134,6 @@ test('a watch keeps the instances of an agent that a new registry has not heard 
   await mete('stop', 'shop');
   await waitFor('lists without it', () => lines().every((all) => !all.at(-1)!.includes('shop.0')));
 });
-
-test(
-  'the command that clears a cluster deletes unlisted volumes, and then has nothing to do',
-  { skip: NO_JQ },
-  async (t) => {
-    const { cluster, mete, loseRegistry } = await startShop(t, true);
-    const missing = async () => (await cluster.ask<{ missing?: string[] }>('/jobs')).missing;
-    await mete('stop', 'shop');
-
-    await loseRegistry();
-    await waitFor('the volume', async () => (await missing())?.join() === 'shop');
-    assert.equal(await clear(cluster), 'deleted the volume of shop.0\n');
-
-    await waitFor('its end', async () => (await missing()) === undefined);
-    assert.equal(await clear(cluster), '');
-  },
-);
 
 test('the first list of all services after a restore has those that the backup lacks', async (t) => {
   const { cluster, mete, backUp } = await startShop(t, true);

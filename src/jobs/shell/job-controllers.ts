@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { LogFunction } from '../../base/core.js';
-import type { MissingVolume } from '../../protocol/job-responses.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { adoptFramework, createController } from '../core/create.js';
@@ -85,8 +84,6 @@ export interface JobControllers {
   predecessorsOf(principal: string | null): readonly Framework[];
   /** The jobs that a restored registry lacks, but whose tasks or volumes are on agents. */
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[];
-  /** The volumes of those that are not even listed, since none of their tasks runs. */
-  missingVolumes(isVisible: Parameters<typeof foundNames>[1]): MissingVolume[];
   /** Gives the archive the jobs that controllers have just removed. Until their next write, neither has them. */
   archiveRemoved(): void;
   /**
@@ -242,10 +239,6 @@ class Controllers implements JobControllers {
 
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
     return this.restoreDriver.missingNames(isVisible);
-  }
-
-  missingVolumes(isVisible: Parameters<typeof foundNames>[1]): MissingVolume[] {
-    return this.restoreDriver.missingVolumes(isVisible);
   }
 
   call(...parts: Parameters<JobControllers['call']>): void {

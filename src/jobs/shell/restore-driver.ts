@@ -4,15 +4,12 @@ import { errorMessage } from '../../base/errors.js';
 import type { Agent, MasterState } from '../../master/core/state.js';
 import type { MasterRegistrar } from '../../master/shell/drive-master.js';
 import type { Clock } from '../../platform/runner/clock.js';
-import type { MissingVolume } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { JobOperation } from '../../protocol/stored/jobs.js';
 import { AGENT_POLL_MS } from '../core/agent-watch.js';
 import { isLost, isService } from '../core/policies.js';
-import { createFindings, type Findings, foundNames, foundVolumes, RESTORE_GRACE_MS } from '../core/restore/findings.js';
+import { createFindings, type Findings, foundNames, RESTORE_GRACE_MS } from '../core/restore/findings.js';
 import { type PresentJobs, RollbackWatch } from '../core/restore/rollback.js';
-import { storedVolumeOf } from '../core/restore/unadopted.js';
-import { viewVolume } from '../core/view.js';
 import type { JobHistory } from './job-history.js';
 
 /** How often a restored master looks whether its jobs have caught up. */
@@ -69,15 +66,6 @@ export class RestoreDriver {
     const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
     const lacksDescription = (spec?: JobSpec): boolean => spec === undefined || (isLost(spec) && isService(spec));
     return names.filter((name) => lacksDescription(this.jobs.find(name)?.stored.spec));
-  }
-
-  missingVolumes(isVisible: Parameters<typeof foundNames>[1]): MissingVolume[] {
-    const names = this.missingNames(isVisible).filter((name) => this.jobs.find(name) === undefined);
-    return names.flatMap((job) =>
-      foundVolumes(this.findings!, job)
-        .filter(isVisible)
-        .map((found) => ({ job, ...viewVolume(storedVolumeOf(found)) })),
-    );
   }
 
   /** The next leader reads the evidence again, unless the controllers have had the time to store what follows from it. */

@@ -75,16 +75,12 @@ function summaryOf(found: FoundJob, queue: QueueView): JobSummary {
 function* listPieces(
   jobs: readonly FoundJob[],
   queue: QueueView,
-  session: JobSession,
+  missing: readonly string[],
   total?: number,
 ): Generator<string> {
-  const missing = session.missingNames();
-  const volumes = missing.length === 0 ? [] : session.missingVolumes();
-
   yield '{"jobs":[';
   for (const [index, found] of jobs.entries()) yield (index === 0 ? '' : ',') + JSON.stringify(summaryOf(found, queue));
   yield missing.length === 0 ? ']' : `],"missing":${JSON.stringify(missing)}`;
-  if (volumes.length > 0) yield `,"missing_volumes":${JSON.stringify(volumes)}`;
   yield total === undefined ? '}' : `,"total":${total}}`;
 }
 
@@ -96,12 +92,12 @@ const READS: Readonly<Record<string, Handler>> = {
     const offset = countParameter(exchange, 'offset') ?? 0;
     const isQueue = parameterIn(exchange, 'queue') !== null;
     const isWhole = search === null && limit === undefined && offset === 0 && !isQueue;
-    if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue, session));
+    if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue, session.missingNames()));
 
     const found = searchJobs(session.list(), search ?? '');
     const matches = isQueue ? queue.inOrder(found) : found;
     const page = matches.slice(offset, offset + (limit ?? Infinity));
-    return respondPieces(exchange, listPieces(page, queue, session, matches.length));
+    return respondPieces(exchange, listPieces(page, queue, session.missingNames(), matches.length));
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
   '/jobs/:name': async (exchange, session, name, queue) => {

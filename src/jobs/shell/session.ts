@@ -13,7 +13,7 @@ import { viewJob } from '../core/view.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import type { JobRecordsJson } from '../../protocol/job-records.js';
-import type { AppliedJob, JobView, MissingVolume } from '../../protocol/job-responses.js';
+import type { AppliedJob, JobView } from '../../protocol/job-responses.js';
 import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
@@ -55,17 +55,11 @@ export class JobSession {
 
   /** The jobs of the client and its teams that a restored backup lacks, although agents have their tasks or volumes. */
   missingNames(): string[] {
-    return this.jobs.missingNames(({ principal, role }) => this.mayViewMissing(principal, role));
-  }
-
-  missingVolumes(): MissingVolume[] {
-    return this.jobs.missingVolumes(({ principal, role }) => this.mayViewMissing(principal, role));
-  }
-
-  private mayViewMissing(principal: string | null, role: string): boolean {
-    return (
-      this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role)
-    );
+    return this.jobs.missingNames(({ principal, role }) => {
+      return (
+        this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role)
+      );
+    });
   }
 
   /** Each job that matches a filter, and null for each other. The caller may pause: removed jobs then do not match. */

@@ -1,5 +1,5 @@
 /** Reads a part of the master's list of jobs, which may have 100,000. */
-import type { JobSummary, MissingVolume } from '../../../protocol/job-responses.js';
+import type { JobSummary } from '../../../protocol/job-responses.js';
 import type { MasterClient } from '../master-client.js';
 
 export interface JobQuery {
@@ -17,7 +17,6 @@ export interface JobList {
   readonly total?: number;
   /** The jobs that a restored backup lacks, although agents have their tasks or volumes. */
   readonly missing?: readonly string[];
-  readonly missing_volumes?: readonly MissingVolume[];
 }
 
 /** Throws the errors of the client. */

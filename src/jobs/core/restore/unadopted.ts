@@ -1,4 +1,5 @@
 /** What agents have under the name of a job from before a restore, although the job has not taken it. */
+import { launchMsIn } from '../../../protocol/legacy-text.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { StoredVolume } from '../../../protocol/stored/jobs.js';
@@ -24,13 +25,19 @@ export function storedVolumeOf({ index, agent, resource, principal }: FoundVolum
   return { index, agentId: agent.id, resource, reserved, exists: true };
 }
 
-/** A lost job takes its volumes only when it is described again, but a user can delete them with it. */
+/**
+ * A lost job takes its volumes only when it is described again, but a user can delete them with it. It has the latest
+ * one of each index: a user may have kept the earlier ones when deleting another job of that name.
+ */
 export function listedVolumes(state: ControllerState, job: Job): readonly StoredVolume[] {
   const { spec, volumes = [] } = job.stored;
   if (state.findings === null || !isLost(spec)) return volumes;
 
   const found = foundVolumes(state.findings, spec.name);
-  return found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one)).map(storedVolumeOf);
+  const own = found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
+  const oldestFirst = own.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id));
+  const latest = new Map(oldestFirst.map((one) => [one.index, one]));
+  return [...latest.values()].map(storedVolumeOf);
 }
 
 /** Why a description cannot take back the volumes of its name: their size is fixed. Empty if it can. */

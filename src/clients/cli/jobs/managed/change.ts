@@ -2,15 +2,14 @@
 import { defined } from '../../../../base/defined.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import { timeoutSignal } from '../../../../base/long-timer.js';
-import { type MissingVolume, pendingStopText, type VolumeView } from '../../../../protocol/job-responses.js';
+import { pendingStopText, type VolumeView } from '../../../../protocol/job-responses.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { cancellable } from '../../interrupts.js';
 import { findTarget } from '../../lookup/find-object.js';
-import { listJobs } from '../../lookup/job-list.js';
-import { type MasterClient, unlessNotFound } from '../../master-client.js';
+import type { MasterClient } from '../../master-client.js';
 import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
 import {
@@ -160,22 +159,6 @@ function volumeForbidden(name: string): MeteError {
   return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
 }
 
-/** What a restore has left of a job that is not listed. Throws if that is nothing, or may not be deleted. */
-async function volumesLeftOf(
-  request: MasterClient,
-  name: string,
-  flags: JobFlags,
-  error: unknown,
-): Promise<MissingVolume[]> {
-  const isUnlisted = error instanceof MeteError && error.code === 'NOT_FOUND';
-  const list = isUnlisted ? await unlessNotFound(listJobs(request, { limit: 0 })) : null;
-  const volumes = list?.missing_volumes?.filter(({ job }) => job === name) ?? [];
-  if (volumes.length === 0) throw await explainMissing(error, request, name);
-  if (flags.volumes === true) return volumes;
-
-  throw invalid('job', name, 'a restore has left only its volumes', 'use --volumes to delete their data');
-}
-
 /** Stops jobs that run, and removes them. */
 export async function deleteJobs(names: readonly string[], flags: JobFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
@@ -185,15 +168,11 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
   const forgets = flags.volumes === true || flags.keepVolumes === true;
   // Nothing is deleted if one of them is unknown or has data.
   const jobs: JobView[] = [];
-  const left = new Map<string, MissingVolume[]>();
   for (const text of names) {
     const name = await nameOfJob(request, text, true);
     const job = await readJob(request, name).catch(async (error: unknown) => {
-      left.set(name, await volumesLeftOf(request, name, flags, error));
-      return null;
+      throw await explainMissing(error, request, name);
     });
-    if (job === null) continue;
-
     if (job.versions === undefined) throw invalid('job', name, 'the master is too old to delete jobs', 'use mete stop');
     const hint = 'add --volumes to delete their data, or --keep-volumes to leave them on the agents';
     const hasVolumes = (job.volumes ?? []).length > 0;
@@ -202,19 +181,14 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
     jobs.push(job);
   }
   await reportChanges(flags, context, async (report) => {
-    const destroy = async (name: string, volumes: readonly VolumeView[]): Promise<void> => {
-      for (const volume of volumes) {
-        await destroyVolume(request, volume);
-        report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
-      }
-    };
-
-    for (const [name, volumes] of left) await destroy(name, volumes);
     for (const job of followersFirst(jobs)) {
       const { name } = job;
       if (!hasEnded(job)) await changeJob(request, name, 'stop');
       await untilStopped(name, flags, context);
-      if (flags.volumes === true) await destroy(name, (await readJob(request, name)).volumes ?? []);
+      for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
+        await destroyVolume(request, volume);
+        report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
+      }
       await changeJob(request, name, forgets ? 'delete?volumes=forget' : 'delete');
       report(`deleted job ${name}`, { action: 'delete', kind: 'job', id: name });
     }

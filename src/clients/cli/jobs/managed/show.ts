@@ -178,9 +178,7 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
 
   if (response.missing !== undefined) {
     const fact = `agents have tasks or volumes of jobs that the restored backup lacks: ${response.missing.join(', ')}`;
-    const text = printableCell(
-      `mete: ${fact}; submit them again to take those back, or name them in mete delete --volumes`,
-    );
+    const text = printableCell(`mete: ${fact}; submit them again to take those back`);
     context.err(wrapWords(text, context.terminal.columns, '  '));
   }
 
