@@ -102,13 +102,14 @@ test('the command that has detached a one-time job takes it back, and other work
 });
 
 test('a volume that was kept on purpose outlives the deletion of a lost job of its name', async (t) => {
-  const { mete, runShop, loseRegistry } = await startShop(t, true);
+  const { mete, listed, runShop, loseRegistry } = await startShop(t, true);
   const volumes = async () => (await mete('volume', 'show')).match(/shop\.0\.\w+/g);
   await mete('delete', '--keep-volumes', 'shop');
   const kept = await volumes();
   await runShop();
 
   await loseRegistry();
+  assert.equal((await listed()).length, 1);
   assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\ndeleted job shop\n');
   await assert.rejects(mete('delete', '--volumes', 'shop'), /NOT_FOUND/);
   assert.equal(kept?.length, 1);
