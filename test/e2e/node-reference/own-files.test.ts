@@ -100,13 +100,19 @@ test('an agent with an old script uses the sent one, and keeps its other files',
   assert.deepEqual(result, ['sent', 'data', ['data', 'widget.js']]);
 });
 
-test('code that reads an old data file of its agent gets one warning', { skip }, async () => {
+test('code that reads an old data file of its agent gets one warning, and none for its output', { skip }, async () => {
   project.write({
     'data/package.json': '{}',
     'data/old': 'new',
     'data/same': 'same',
-    'data/src/work.mjs': `import { readFileSync } from 'node:fs';
-      export const work = () => ['old', 'same', 'own'].map((name) => readFileSync(new URL('../' + name, import.meta.url), 'utf8'));`,
+    'data/output': 'former',
+    'data/src/work.mjs': `import { readFileSync, writeFileSync } from 'node:fs';
+      const at = (name) => new URL('../' + name, import.meta.url);
+      export const work = async () => {
+        writeFileSync(at('output'), 'written');
+        await new Promise((done) => setTimeout(done, 20));
+        return ['old', 'same', 'own', 'output'].map((name) => readFileSync(at(name), 'utf8'));
+      };`,
   });
 
   const folder = join(project.directory, 'data');
@@ -114,7 +120,7 @@ test('code that reads an old data file of its agent gets one warning', { skip },
     await cluster.exec('mkdir -p ${folder}/src && cd ${folder} && touch package.json && for a in old same own; do printf $a > $a; done');
     await cluster.run(work);
     return cluster.run(work, 0, { env: { A: 'b' } });`);
-  assert.deepEqual(result, ['old', 'same', 'own']);
+  assert.deepEqual(result, ['old', 'same', 'own', 'written']);
   assert.equal(stderr.match(/differs from yours/g)?.length, 1);
   assert.match(stderr, /data\/old, .*option "files"/);
 });

@@ -37,6 +37,7 @@ const FILES = {
   'global/plugin/package.json': '{}',
   'global/plugin/index.js': "exports.id = 'plugin';",
   'lib/passes-on.mjs': "import './settings.mjs'; export * from 'reads';",
+  'lib/calls-back.mjs': "import { work } from '../entered-late.mjs'; work();",
   'lib/settings.mjs': "globalThis.setting = 'set';",
   'node_modules/reads/package.json': '{ "type": "module", "exports": "./index.js" }',
   'node_modules/reads/index.js': `export const seen = [globalThis.setting, typeof import.meta.url];
@@ -73,6 +74,10 @@ const ONLY_ON_AGENTS: Record<string, [code: string, result: unknown]> = {
   'from-typescript.cjs': ["exports.work = () => require('./lib/uses-both.ts').id.toLowerCase();", 'typescript'],
   'alias.mjs': ["export const work = async () => (await import('@/plain')).id;", 'plain'],
   'module-field.mjs': ["export const work = async () => (await import('bundlers')).id;", 'module'],
+  'entered-late.mjs': [
+    "import './lib/calls-back.mjs'; import { url } from 'plain'; export function work() { return url.slice(0, 4); }",
+    'file',
+  ],
   'json.mjs': ["export const work = async () => (await import('./lib/data.json')).default.id;", 'data'],
   'hidden-name.mjs': ["export const work = async () => (await import('hidden')).id.length;", 6],
   'require.mjs': ["export const work = () => [require('compiled').named, typeof __dirname];", ['named', 'string']],

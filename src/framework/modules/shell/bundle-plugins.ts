@@ -213,13 +213,15 @@ class ImportRules {
     if (isNative(folder) || (isProbe && (await this.resolve(given)) === '')) {
       packages.send({ name, folder });
       // Node needs the attribute, which the bundle would lose.
-      return given.with['type'] === 'json' ? null : importInOrder(given, byName());
+      return given.with['type'] === 'json' ? null : importInOrder(given, byName(), packages.inCycles);
     }
 
     if (!this.travelling.has(folder)) return null;
     const file = await this.resolve(given);
     if (!CODE.test(file)) return null;
-    return isCommonJs(file) ? this.fileOutside(given, { name, folder }, file) : importInOrder(given, byName());
+    return isCommonJs(file)
+      ? this.fileOutside(given, { name, folder }, file)
+      : importInOrder(given, byName(), packages.inCycles);
   }
 
   /** A path may lead into a package, as that to the module of an exported function. */
@@ -232,7 +234,7 @@ class ImportRules {
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
   private fileOutside(given: OnResolveArgs, { name, folder }: Package, file: string): OnResolveResult {
     const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
-    if (!isCommonJs(file)) return importInOrder(given, path);
+    if (!isCommonJs(file)) return importInOrder(given, path, this.packages.inCycles);
     return this.node.importedScript(given, file) ?? { path, namespace: REQUIRED, pluginData: file };
   }
 

@@ -33,7 +33,7 @@ import {
   sourceFiles,
 } from './bundle-plugins.js';
 import { DecoratorMetadata } from './decorator-metadata.js';
-import { withImportsInOrder } from './import-order.js';
+import { findCycles, withImportsInOrder } from './import-order.js';
 import { NodeRules } from './node-rules.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { exportConditions, hasRunner } from './program-settings.js';
@@ -223,7 +223,7 @@ interface Bundling {
 
 type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 
-/** Null: the build has found the parents of modules, and must be repeated with them. */
+/** Null: the build has found the parents of modules or import cycles, and must be repeated with them. */
 async function build(
   stdin: StdinOptions,
   bundling: Bundling,
@@ -264,7 +264,7 @@ async function build(
   });
 
   const { entryPoint = '' } = Object.values(metafile.outputs).find((one) => 'entryPoint' in one) ?? {};
-  if (packages.parents.complete(metafile, entryPoint)) return null;
+  if (packages.parents.complete(metafile, entryPoint) || findCycles(metafile, packages.inCycles)) return null;
 
   const [map, code] = outputFiles;
   const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !isGenerated(name));

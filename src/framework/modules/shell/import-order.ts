@@ -3,7 +3,8 @@
  * package outside of the bundle is imported by an `await`, at the place where esbuild puts its import. A module in
  * between exports it again, which keeps its bindings live.
  */
-import type { OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
+import { resolve } from 'node:path';
+import type { Metafile, OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
 
 /** The namespace of the modules in between, and the prefix of their requests. */
 export const IN_ORDER = 'in-order';
@@ -12,9 +13,30 @@ const SELF = 'self';
 /** A statement of the bundle. esbuild counts on its hoisting, and may use its namespace in the line before. */
 const STATEMENT = new RegExp(String.raw`^(__reExport.*\n)?import (?:\* as (\S+) from )?"${IN_ORDER}:(.+)";\n`, 'gm');
 
-/** For an import of a file that Node itself loads. `request`: that of the bundle. */
-export function importInOrder({ kind }: OnResolveArgs, request: string): OnResolveResult {
-  return kind === 'import-statement' ? { path: request, namespace: IN_ORDER } : { path: request, external: true };
+/** For an import of a file that Node itself loads. `request`: that of the bundle. `inCycles`: see `findCycles`. */
+export function importInOrder(given: OnResolveArgs, request: string, inCycles: ReadonlySet<string>): OnResolveResult {
+  const isInOrder = given.kind === 'import-statement' && !inCycles.has(given.importer);
+  return isInOrder ? { path: request, namespace: IN_ORDER } : { path: request, external: true };
+}
+
+/**
+ * Adds the files that import a package in order, and are in an import cycle. Returns whether there were any. An agent
+ * may enter the cycle elsewhere than the program has, and call such a file before its imports. So they must run first.
+ */
+export function findCycles({ inputs }: Metafile, inCycles: Set<string>): boolean {
+  const importsOf = (file: string): string[] =>
+    (inputs[file]?.imports ?? []).flatMap(({ kind, path }) => (kind === 'import-statement' ? [path] : []));
+  const isInCycle = (file: string): boolean => {
+    const reached = new Set(importsOf(file));
+    for (const one of reached) for (const next of importsOf(one)) reached.add(next);
+    return reached.has(file);
+  };
+
+  const isBetween = (file: string): boolean => file.startsWith(`${IN_ORDER}:`);
+  const importers = Object.keys(inputs).filter((file) => !isBetween(file) && importsOf(file).some(isBetween));
+  const before = inCycles.size;
+  for (const file of importers.filter(isInCycle)) inCycles.add(resolve(file));
+  return inCycles.size > before;
 }
 
 /** `export *` leaves out the default export. esbuild reads each name that it cannot see from the namespace. */

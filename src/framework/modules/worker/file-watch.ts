@@ -20,6 +20,9 @@ const ENV_FILE = /(?:^|[\\/])\.env(?:\.[^\\/]+)?$/;
 const MAX_COMPARED_FILES = 100;
 const COMPARED_BYTES = 256 * 1024;
 
+/** A file that has changed since this executor started is probably the output of a call. */
+const STARTED_MS = Date.now() - 1000 * process.uptime();
+
 const lookedFor = new Set<string>();
 const compared = new Set<string>();
 /** The folders of the agent at the paths of the project, with a slash at the end. */
@@ -65,7 +68,7 @@ function checkRead([given, flags]: unknown[]): void {
   // The hooks stay on, so that a sent file is compared by its copy.
   compared.add(path);
   const readMs = Date.now();
-  const fingerprint = orElse(() => fingerprintOf(path, readMs), '');
+  const fingerprint = orElse(() => fingerprintOf(path, STARTED_MS), '');
   if (fingerprint !== '') FILE_NOTICES.post({ kind: 'unsent-file', path, fingerprint, readMs });
 }
 
