@@ -192,11 +192,12 @@ test('with recoverResources, launches of one size do not move a task to a reques
   allocator.addAgent({ id: 'a', total: parseResources('cpus:64;mem:6400') });
   allocator.addAgent({ id: 'b', total: parseResources('cpus:4;mem:400') });
   allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: demand.map((one) => ({ ...one, resources: SMALL })) } });
-  const offered = (nowMs) => allocator.run(nowMs).offers.map((one) => `${one.agentId} ${one.resources.amount('cpus')}`);
-  assert.deepEqual(offered(0).sort(), ['a 7', 'b 2']);
-  assert.deepEqual(offered(500), []);
+  const offersAt = (nowMs) =>
+    allocator.run(nowMs).offers.map((one) => `${one.agentId} ${one.resources.amount('cpus')}`);
+  assert.deepEqual(offersAt(0).sort(), ['a 7', 'b 2']);
+  assert.deepEqual(offersAt(500), []);
 
   // The framework has used b for the first request, so it needs only five tasks on a.
   allocator.recoverResources('f', 'a', 'r', parseResources('cpus:2;mem:200'), { refuseSeconds: 60 });
-  assert.deepEqual(offered(1000), ['b 2']);
+  assert.deepEqual(offersAt(1000), ['b 2']);
 });
