@@ -25,7 +25,7 @@ import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverTrailers } from './ranges.js';
 import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
-import { BACKOFF_MAX_MS, recoverCrashLoop } from './statuses.js';
+import { recoverCrashLoop, restartDelayMs } from './statuses.js';
 import { addMissing } from './update.js';
 
 export interface ControllerOptions {
@@ -204,7 +204,8 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const { index, revision = job.stored.revision, taskId, agentId } = stored;
   const { failures: backoffs = 0, totalFailures: failures = backoffs, retries = 0 } = stored;
   const { message = '', ended = null, exitCode, signal, failedWith } = upgradeInstance(stored);
-  const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + BACKOFF_MAX_MS);
+  // A clock that was ahead may have dated the retry.
+  const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + restartDelayMs(backoffs));
   const isSurplus = !isWanted(job, index) && stored.healthy === true && isService(spec) && job.stored.stopped !== true;
   const isNeeded = isWanted(job, index) || isSurplus;
   const hasRun = ended !== null && job.stored.stopped === true && isBatch(spec) && isRegular(job, index);

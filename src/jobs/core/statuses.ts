@@ -31,7 +31,7 @@ import { noteReturn, noteSilence } from './silent-tasks.js';
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
 const STABLE_MS = 10_000;
 const BACKOFF_MS = 1_000;
-export const BACKOFF_MAX_MS = 300_000;
+const BACKOFF_MAX_MS = 300_000;
 /** An instance that has failed so often keeps failing: a new revision is rolled back. */
 const MAX_FAILURES = 3;
 /** Earlier failures do not count after a run of this length. */

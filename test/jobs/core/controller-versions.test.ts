@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 
 const WEB: JobSpec = { name: 'web', command: 'v1', restart: 'always', notify: { url: 'http://hooks.invalid/' } };
@@ -137,6 +138,23 @@ test('a schedule continues after a clock that was a year ahead', () => {
     on.advance(2000);
   }
   assert.equal(on.job('backup').next_run, next);
+});
+
+test('a retry that a clock has dated a day ahead waits only for its backoff', () => {
+  const on = new ControlledCluster(1);
+  const { masters } = on.cluster;
+  const delayed = () => masters.disk.load().jobs?.[0]?.instances?.find(({ retryMs }) => retryMs !== undefined);
+  on.apply({ name: 'work', command: 'x', retries: 1, ...CRASHES });
+  for (let step = 0; step < 100 && delayed() === undefined; step++) on.advance(100);
+
+  const stored = masters.disk.load();
+  stored.jobs![0]!.instances![0]!.retryMs! += 86_400_000;
+  masters.crash('master');
+  masters.disk.write(masters.disk.number, restoreRegistry(stored));
+  masters.start('master');
+
+  on.advance(30_000);
+  assert.equal(on.job('work').state, 'FAILED');
 });
 
 test('a stopped service is rolled back without starting its bad version, and stays stopped', () => {
