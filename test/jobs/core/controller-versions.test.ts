@@ -148,7 +148,7 @@ test('a retry that a clock has dated a day ahead waits only for its backoff', ()
   for (let step = 0; step < 100 && delayed() === undefined; step++) on.advance(100);
 
   const stored = masters.disk.load();
-  stored.jobs![0]!.instances![0]!.retryMs! += 86_400_000;
+  stored.jobs![0]!.instances[0]!.retryMs! += 86_400_000;
   masters.crash('master');
   masters.disk.write(masters.disk.number, restoreRegistry(stored));
   masters.start('master');
