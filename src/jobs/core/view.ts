@@ -333,7 +333,7 @@ function viewVersions({ stored, versions }: Job): VersionView[] {
   });
 }
 
-export function viewVolume(volume: StoredVolume): VolumeView {
+function viewVolume(volume: StoredVolume): VolumeView {
   const { index, agentId, reserved } = volume;
   const json = toV1Json(resource, volume.resource) as VolumeView['resource'];
   return { index, id: idOf(volume), agent_id: agentId, reserved, resource: json };
