@@ -19,9 +19,9 @@ function confusedWith(offered: Offered, index: number): number[] {
   const { demand, doubts } = offered;
   if (doubts[index] === 'none') return [];
 
-  const { resources, priority = 0 } = demand[index]!;
-  return offered
-    .ofSize(resources)
+  const { priority = 0 } = demand[index]!;
+  return offered.sizes
+    .alike(index)
     .filter((other) => other !== index && doubts[other] !== 'none' && (demand[other]!.priority ?? 0) === priority);
 }
 

@@ -6,7 +6,7 @@ import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 import { noteAmbiguous, overcounted, updateSpares } from './alike-requests.js';
-import { countTasks, isPlanned, setDeclined, takeTasks } from './demand.js';
+import { countTasks, isPlanned, setDeclined } from './demand.js';
 import { changeWanted, mostWanted } from './demand-changes.js';
 import { inferLater, noteReturn } from './inferred-launches.js';
 import { offeredTasksOf } from './new-offers.js';
@@ -59,7 +59,7 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   const offered = offeredTasksOf(state, client);
   offered.isReported = true;
   offered.refutedSerial = Infinity;
-  if (offered.uninferred.size > 0) offered.uninferred.clear();
+  offered.takeUninferred();
 
   const cuts: number[][] = [];
   for (const offer of offers) {
@@ -78,14 +78,10 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   const launched = tasksOfLaunches(offered, agent, launches, cut);
   if (launched === null) return false;
 
-  const changes = cut.slice();
-  for (const [index, count] of launched) {
-    offered.launched[index]! += count;
-    changes[index]! -= count;
-  }
+  launched.forEach((count, index) => (offered.launched[index]! += count));
+  const changes = cut.map((count, index) => count - launched[index]!);
 
-  const hasRoom = (index: number): boolean =>
-    rests.some(({ resources }) => countTasks(offered.demand[index]!, amountsFor(resources), 1) > 0);
+  const hasRoom = (index: number): boolean => rests.some(({ resources }) => offered.sizes.fits(index, resources));
   const declined = positiveIn(changes).filter(hasRoom);
   if (declined.length > 0) noteDeclined(state, client);
 
@@ -115,16 +111,16 @@ function tasksOfLaunches(
   agent: AgentRecord | undefined,
   launches: readonly Launch[],
   cut: readonly number[],
-): Map<number, number> | null {
+): number[] | null {
   const { demand, launched } = offered;
-  const tasks = new Map<number, number>();
+  const tasks = demand.map(() => 0);
 
   // The tasks of a gang start only on its own offers.
   const isGang = (index: number): boolean => demand[index]!.gang === true;
   const waitingOf = (index: number): number => (isGang(index) ? cut[index]! : demand[index]!.count - launched[index]!);
   const mayLaunch = (index: number): boolean =>
     (!isGang(index) || cut[index] !== 0) && (agent === undefined || demand[index]!.excludes?.(agent) !== true);
-  const requestsOfSize = (resources: Resources): number[] => offered.ofSize(amountsFor(resources)).filter(mayLaunch);
+  const requestsOfSize = (resources: Resources): number[] => offered.sizes.sizedAs(resources).filter(mayLaunch);
 
   for (const { resources, runningExecutor, count } of launches) {
     const matching = requestsOfSize(resources);
@@ -133,9 +129,8 @@ function tasksOfLaunches(
 
     let left = count;
     const countFor = (index: number, limit = Infinity): void => {
-      const before = tasks.get(index) ?? 0;
-      const taken = Math.max(0, Math.min(left, Math.min(limit, waitingOf(index)) - before));
-      tasks.set(index, before + taken);
+      const taken = Math.max(0, Math.min(left, Math.min(limit, waitingOf(index)) - tasks[index]!));
+      tasks[index]! += taken;
       left -= taken;
     };
 
@@ -181,24 +176,25 @@ export function countReturn(state: AllocatorState, client: Client, agentId: stri
   inferLater(state, client, counted);
 }
 
-/** The offers that a part may belong to, newest first. A caller with only planned requests need not pass `planned`. */
-function candidatesFor({ offered }: Client, agentId: string, { planned }: OfferPart): CountedOffer[] {
-  if (offered === null) return [];
-
-  const isAny = planned === undefined && offered.demand.every(isPlanned);
-  return offered
-    .on(agentId)
-    .filter((offer) => isAny || offer.planned === planned?.serial)
-    .reverse();
+/** Whether a part may belong to an offer on its agent. A caller with only planned requests need not pass `planned`. */
+function mayBelong({ demand }: Client, { planned }: OfferPart, offer: CountedOffer): boolean {
+  return offer.planned === planned?.serial || (planned === undefined && demand!.every(isPlanned));
 }
 
+/** The newest offer that equals the part. */
 function findWhole(client: Client, agentId: string, part: OfferPart): CountedOffer | undefined {
-  return candidatesFor(client, agentId, part).find(({ value }) => value.resources.equals(part.resources));
+  return client.offered
+    ?.on(agentId)
+    .findLast((offer) => mayBelong(client, part, offer) && offer.value.resources.equals(part.resources));
 }
 
+/** Of the offers that contain the part: the oldest whose rest is due, or else the newest. */
 function findContaining(client: Client, agentId: string, part: OfferPart): CountedOffer | undefined {
-  const offers = candidatesFor(client, agentId, part).filter(({ value }) => value.resources.contains(part.resources));
-  return offers.filter(({ isRestDue }) => isRestDue).at(-1) ?? offers[0];
+  const offers = client.offered?.on(agentId) ?? [];
+  const contains = (offer: CountedOffer): boolean =>
+    mayBelong(client, part, offer) && offer.value.resources.contains(part.resources);
+
+  return offers.find((offer) => offer.isRestDue && contains(offer)) ?? offers.findLast(contains);
 }
 
 /**
@@ -210,16 +206,15 @@ function wantAgain(state: AllocatorState, client: Client, agentId: string, part:
   const { resources, planned } = part;
   if (demand === null) return [];
 
-  const left = amountsFor(resources);
   const queued = planned && state.scheduler.queues.byClient.get(client)?.bySerial.get(planned.serial);
   if (queued !== undefined) {
-    countOffer(state, queued, agentId, -countTasks(queued, left, queued.offered.get(agentId) ?? 0));
+    countOffer(state, queued, agentId, -countTasks(queued, amountsFor(resources), queued.offered.get(agentId) ?? 0));
     return [];
   }
 
   const offered = offeredTasksOf(state, client);
   const isAny = planned === undefined && demand.every(isPlanned);
-  const tasks = takeTasks(demand, state.agents.get(agentId), left, ({ identity }, index) => {
+  const tasks = offered.sizes.take(resources, state.agents.get(agentId), ({ identity }, index) => {
     return isAny || identity?.serial === planned?.serial ? mostWanted(client, index) - offered.balanceOf(index) : 0;
   });
   if (changeWanted(state, client, tasks)) noteDeclined(state, client);

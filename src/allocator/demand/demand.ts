@@ -4,7 +4,6 @@
  * The request records count how many tasks are still wanted. The engine decides on a copy of these counts.
  */
 import { defined } from '../../base/defined.js';
-import type { AgentRecord } from '../agents/agent-record.js';
 import { releaseRequestMask, maskOfRequest } from '../filters/exclusion-masks.js';
 import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
@@ -144,36 +143,6 @@ export function countOffered(demand: readonly RequestRecord[], granted: Float64A
     request.wanted -= tasks;
     return tasks;
   });
-}
-
-/**
- * Subtracts tasks from the amounts in `left`, request by request: as many as fit, up to a limit, unless the request
- * excludes the agent. Returns the tasks by request.
- */
-export function takeTasks(
-  demand: readonly RequestRecord[],
-  agent: AgentRecord | undefined,
-  left: Map<string, number>,
-  limitOf: (request: RequestRecord, index: number) => number,
-): number[] {
-  let isUsedUp = false;
-  return demand.map((request, index) => {
-    const limit = isUsedUp ? 0 : limitOf(request, index);
-    if (limit <= 0 || (agent !== undefined && request.excludes?.(agent) === true)) return 0;
-
-    const tasks = countTasks(request, left, limit);
-    if (tasks === 0) return 0;
-
-    for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
-    isUsedUp = isNothing(left);
-    return tasks;
-  });
-}
-
-/** Whether all amounts are 0. */
-export function isNothing(amounts: ReadonlyMap<string, number>): boolean {
-  for (const amount of amounts.values()) if (amount !== 0) return false;
-  return true;
 }
 
 /** How many tasks of a request fit into these amounts, at most `limit`. */

@@ -3,10 +3,9 @@
  * which tasks an offer was cut. So what it has kept counts for the tasks that use it up in the order of the requests.
  */
 import { compareUtf8 } from '../../base/utf8.js';
-import { amountsFor } from '../../resources/task-resources.js';
 import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
-import { isNothing, isPlanned, takeTasks } from './demand.js';
+import { isPlanned } from './demand.js';
 import { changeWanted } from './demand-changes.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 
@@ -18,7 +17,7 @@ function needsInference({ isReported, demand }: OfferedTasks<RequestRecord>, off
 
 /** Whether the next run infers the launches on an offer. */
 export function isUninferred(offered: OfferedTasks<RequestRecord>, offer: CountedOffer): boolean {
-  return offered.uninferred.has(offer) || (offer.serial > offered.refutedSerial && needsInference(offered, offer));
+  return offer.isUninferred || (offer.serial > offered.refutedSerial && needsInference(offered, offer));
 }
 
 /** Lets the next run infer the launches on an offer, if that is needed. */
@@ -26,7 +25,7 @@ export function inferLater(state: AllocatorState, client: Client, offer: Counted
   const offered = client.offered!;
   if (!needsInference(offered, offer)) return;
 
-  offered.uninferred.add(offer);
+  offered.markUninferred(offer);
   state.inferringClients.add(client);
 }
 
@@ -34,7 +33,7 @@ export function inferLater(state: AllocatorState, client: Client, offer: Counted
 export function noteReturn(state: AllocatorState, client: Client, offer: CountedOffer): void {
   const offered = client.offered!;
   offered.answeredSerial = Math.max(offered.answeredSerial, offer.serial);
-  if (offered.isReported || offered.demand.length < 2 || offered.uninferred.has(offer)) return;
+  if (offered.isReported || offered.demand.length < 2 || offer.isUninferred) return;
 
   offered.refutedSerial = Math.min(offered.refutedSerial, offer.serial);
   state.inferringClients.add(client);
@@ -44,7 +43,7 @@ export function noteReturn(state: AllocatorState, client: Client, offer: Counted
 function reopenRefuted(offered: OfferedTasks<RequestRecord>): void {
   if (offered.refutedSerial === Infinity) return;
 
-  for (const offer of offered.all()) if (isUninferred(offered, offer)) offered.uninferred.add(offer);
+  for (const offer of offered.all()) if (isUninferred(offered, offer)) offered.markUninferred(offer);
   offered.refutedSerial = Infinity;
 }
 
@@ -52,11 +51,8 @@ function reopenRefuted(offered: OfferedTasks<RequestRecord>): void {
 export function inferLaunches(state: AllocatorState): void {
   // The order of the clients decides that of their gangs, and must not depend on whether the allocator was restored.
   const clients = [...state.inferringClients].sort(byName);
-  for (const client of clients) {
-    const { offered } = client;
-    if (offered !== null) inferFor(state, client, offered);
-    if (offered === null || offered.uninferred.size === 0) state.inferringClients.delete(client);
-  }
+  state.inferringClients.clear();
+  for (const client of clients) if (client.offered !== null) inferFor(state, client, client.offered);
 }
 
 function byName(a: Client, b: Client): number {
@@ -65,7 +61,7 @@ function byName(a: Client, b: Client): number {
 
 function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<RequestRecord>): void {
   reopenRefuted(offered);
-  const offers = [...offered.uninferred].sort((a, b) => a.serial - b.serial);
+  const offers = offered.takeUninferred();
   const waiting = offered.demand.map((_, index) => offered.balanceOf(index));
   for (const { tasks } of offers) tasks.forEach((count, index) => (waiting[index]! += count));
 
@@ -79,16 +75,16 @@ function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<R
   // A rest that has not come back shows that the framework has yet to answer. Until then, its offers keep their cuts.
   offers.forEach((offer, at) => (offer.isRestDue = inferred[at] === null && isUnanswered(offer)));
   const isWaiting = offers.some(({ isRestDue }) => isRestDue);
+  if (isWaiting) state.inferringClients.add(client);
 
   const changes = offered.demand.map(() => 0);
   offers.forEach((offer, at) => {
-    if (isWaiting && isUnanswered(offer)) return;
+    if (isWaiting && isUnanswered(offer)) return offered.markUninferred(offer);
 
     const launched = inferred[at] ?? offer.tasks;
     const tasks = haveEqualSizes(offered, launched, offer.tasks) ? offer.tasks : launched;
     tasks.forEach((count, index) => (changes[index]! += offer.tasks[index]! - count));
     offer.tasks = tasks;
-    offered.uninferred.delete(offer);
   });
   changeWanted(state, client, changes);
 }
@@ -99,10 +95,10 @@ function inferFor(state: AllocatorState, client: Client, offered: OfferedTasks<R
  */
 function haveEqualSizes(offered: OfferedTasks<RequestRecord>, a: readonly number[], b: readonly number[]): boolean {
   const differenceAt = (index: number): number => a[index]! - b[index]!;
-  const isBalanced = ({ resources }: RequestRecord): boolean =>
-    offered.ofSize(resources).reduce((sum, index) => sum + differenceAt(index), 0) === 0;
+  const isBalanced = (index: number): boolean =>
+    offered.sizes.alike(index).reduce((sum, other) => sum + differenceAt(other), 0) === 0;
 
-  return offered.demand.every((request, index) => differenceAt(index) === 0 || isBalanced(request));
+  return a.every((_, index) => differenceAt(index) === 0 || isBalanced(index));
 }
 
 /**
@@ -137,14 +133,13 @@ function launchInAnyOrder(
 /** Takes the tasks that fit into an offer from `waiting`. Returns them if they use up the offer, or else null. */
 function launchInOrder(
   { agents }: AllocatorState,
-  { demand }: OfferedTasks<RequestRecord>,
+  { sizes }: OfferedTasks<RequestRecord>,
   { agentId, value }: CountedOffer,
   waiting: number[],
 ): number[] | null {
-  const left = amountsFor(value.resources);
-  const tasks = takeTasks(demand, agents.get(agentId), left, (request, index) => {
+  const tasks = sizes.take(value.resources, agents.get(agentId), (request, index) => {
     return isPlanned(request) || request.gang === true ? 0 : waiting[index]!;
   });
   tasks.forEach((count, index) => (waiting[index]! -= count));
-  return isNothing(left) ? tasks : null;
+  return sizes.isUsedUp ? tasks : null;
 }

@@ -2,9 +2,8 @@
  * What became of the tasks of one stated demand: the tasks that each open offer counts for, and those that were
  * launched (docs/internals/allocator/demand.md). A new demand starts with new counts.
  */
-import { groupBy } from '../../base/group-by.js';
-import { equalQuantities, type Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
+import { type SizedRequest, TaskSizes } from './task-sizes.js';
 
 /** The resources of an offer. Those of a run are unpacked only when they are read. */
 type Value = { readonly resources: Resources };
@@ -23,6 +22,8 @@ export interface CountedOffer {
   isRestDue: boolean;
   /** Whether a part of it has come back. */
   hasRest: boolean;
+  /** Whether its launches are neither reported nor inferred yet (inferred-launches.ts). */
+  isUninferred: boolean;
 }
 
 /** Whether a launch could be of this request or of another, and whether its tasks were declined since. */
@@ -32,13 +33,13 @@ export type Doubt = (typeof DOUBTS)[number];
 /** An agent's offers are searched for used ones whenever their number reaches a multiple of this. */
 const PRUNE_STEP = 64;
 
-function sumOf(amounts: Quantities): number {
-  let sum = 0;
-  for (const amount of amounts.values()) sum += amount;
-  return sum;
+const NO_OFFERS: readonly CountedOffer[] = [];
+
+function bySerial(a: CountedOffer, b: CountedOffer): number {
+  return a.serial - b.serial;
 }
 
-export class OfferedTasks<Request extends { readonly wanted: number; readonly resources: Quantities }> {
+export class OfferedTasks<Request extends SizedRequest & { readonly wanted: number }> {
   /** The reported launches, by request. */
   readonly launched: number[];
   /** By request: how many more tasks are offered than wait, because some were launched on other offers. */
@@ -47,8 +48,6 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
   readonly doubts: Doubt[];
   /** By request: tasks that are offered beyond its count, because its launches may have been those of another. */
   readonly spare: number[];
-  /** The offers whose launches are neither reported nor inferred yet (inferred-launches.ts). */
-  readonly uninferred = new Set<CountedOffer>();
   /** The serial number of the latest offer of which something came back. */
   answeredSerial = -1;
   /** The serial number of the oldest offer that came back after its launches were inferred. */
@@ -57,8 +56,9 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
   private readonly byAgent = new Map<string, CountedOffer[]>();
   /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
   private recent: CountedOffer[] = [];
-  /** The indices of the requests by the sum of their amounts; null until it is needed. */
-  private bySum: Map<number, number[]> | null = null;
+  /** The offers with `isUninferred`, and those that were removed with it. A list is cheaper than a set. */
+  private uninferred: CountedOffer[] = [];
+  private knownSizes: TaskSizes<Request> | null = null;
 
   /** `isReported`: the caller reports the launches on each offer, so that none need to be inferred. */
   constructor(
@@ -73,7 +73,8 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
   }
 
   add(agentId: string, value: Value, tasks: number[], planned?: number): CountedOffer {
-    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks, isRestDue: false, hasRest: false };
+    const serial = this.nextSerial++;
+    const offer = { serial, agentId, planned, value, tasks, isRestDue: false, hasRest: false, isUninferred: false };
     this.recent.push(offer);
     return offer;
   }
@@ -81,20 +82,36 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
   /** The offers on an agent, oldest first. */
   on(agentId: string): readonly CountedOffer[] {
     this.index();
-    return this.byAgent.get(agentId) ?? [];
+    return this.byAgent.get(agentId) ?? NO_OFFERS;
   }
 
   /** All offers, oldest first. */
   all(): CountedOffer[] {
     this.index();
-    return [...this.byAgent.values()].flat().sort((a, b) => a.serial - b.serial);
+    return [...this.byAgent.values()].flat().sort(bySerial);
   }
 
+  /** REQUIRES: `on` has just returned the offer. */
   remove(offer: CountedOffer): void {
-    const others = this.on(offer.agentId).filter((other) => other !== offer);
-    if (others.length === 0) this.byAgent.delete(offer.agentId);
-    else this.byAgent.set(offer.agentId, others);
-    this.uninferred.delete(offer);
+    const offers = this.byAgent.get(offer.agentId)!;
+    if (offers.length === 1) this.byAgent.delete(offer.agentId);
+    else offers.splice(offers.lastIndexOf(offer), 1);
+    offer.isUninferred = false;
+  }
+
+  markUninferred(offer: CountedOffer): void {
+    if (!offer.isUninferred) this.uninferred.push(offer);
+    offer.isUninferred = true;
+  }
+
+  /** Returns the offers that are marked as uninferred, oldest first, and clears their marks. */
+  takeUninferred(): readonly CountedOffer[] {
+    if (this.uninferred.length === 0) return NO_OFFERS;
+
+    const offers = this.uninferred.filter(({ isUninferred }) => isUninferred).sort(bySerial);
+    for (const offer of offers) offer.isUninferred = false;
+    this.uninferred = [];
+    return offers;
   }
 
   /** The wanted tasks of a request, less its surplus. */
@@ -102,13 +119,8 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
     return this.demand[index]!.wanted - this.surplus[index]!;
   }
 
-  /** The indices of the requests whose tasks have exactly these amounts. */
-  ofSize(amounts: Quantities): number[] {
-    const { demand } = this;
-    this.bySum ??= groupBy([...demand.keys()], (index) => sumOf(demand[index]!.resources));
-
-    const candidates = this.bySum.get(sumOf(amounts)) ?? [];
-    return candidates.filter((index) => equalQuantities(demand[index]!.resources, amounts));
+  get sizes(): TaskSizes<Request> {
+    return (this.knownSizes ??= new TaskSizes(this.demand));
   }
 
   private index(): void {
@@ -133,7 +145,7 @@ export class OfferedTasks<Request extends { readonly wanted: number; readonly re
     const kept = [...offers].reverse().filter((offer) => {
       const fits = room.contains(offer.value.resources);
       if (fits) room = room.minus(offer.value.resources);
-      return fits || this.uninferred.has(offer);
+      return fits || offer.isUninferred;
     });
     this.byAgent.set(agentId, kept.reverse());
   }

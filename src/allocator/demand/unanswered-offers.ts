@@ -2,10 +2,9 @@
  * Offers that a framework has not answered when it states a new demand. It may not have seen them, so it still counts
  * their tasks as waiting, and they must not be offered twice.
  */
-import { amountsFor } from '../../resources/task-resources.js';
-import { takeTasks } from './demand.js';
 import { inferLater } from './inferred-launches.js';
 import { type OfferedResources, offeredTasksOf } from './new-offers.js';
+import { TaskSizes } from './task-sizes.js';
 import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
@@ -18,11 +17,12 @@ export function countUnanswered(
   demand: readonly RequestRecord[],
   offers: readonly OfferedResources[],
 ): number[][] {
-  if (demand.length === 0) return [];
+  if (demand.length === 0 || offers.length === 0) return [];
 
+  const sizes = new TaskSizes(demand);
   const cuts = offers.map(({ agentId, resources, planned }) => {
     const agent = agents.get(agentId);
-    const tasks = takeTasks(demand, agent, amountsFor(resources), ({ identity, wanted }) => {
+    const tasks = sizes.take(resources, agent, ({ identity, wanted }) => {
       return agent !== undefined && identity?.serial === planned?.serial ? wanted : 0;
     });
     demand.forEach((request, index) => (request.wanted -= tasks[index]!));

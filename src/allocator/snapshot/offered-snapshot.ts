@@ -48,7 +48,7 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
     const offer = offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
     offer.isRestDue = isRestDue;
     offer.hasRest = hasRest;
-    if (saved.isUninferred) offered.uninferred.add(offer);
+    if (saved.isUninferred) offered.markUninferred(offer);
   }
-  if (offered.uninferred.size > 0) state.inferringClients.add(client);
+  if (from.offers.some((saved) => saved.isUninferred)) state.inferringClients.add(client);
 }

@@ -1,0 +1,126 @@
+/**
+ * Compares resources with the task sizes of one demand. That happens for each offer and each launch, so amounts are
+ * kept in one reused list, and not in a new map each time.
+ */
+import { groupBy } from '../../base/group-by.js';
+import type { Quantities } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+import { amountOf, isPlain } from '../../resources/task-resources.js';
+import type { ConstrainedAgent } from '../filters/offer-constraints.js';
+
+type Agent = ConstrainedAgent & { readonly id: string };
+
+export interface SizedRequest {
+  readonly resources: Quantities;
+  readonly excludes: ((agent: Agent) => boolean) | null;
+}
+
+/** What a task needs of the resource in one column. */
+interface Need {
+  readonly column: number;
+  readonly amount: number;
+}
+
+/** The column for all resource names that no request has. */
+const OTHER = 0;
+
+export class TaskSizes<Request extends SizedRequest> {
+  private readonly columns = new Map<string, number>();
+  /** By request. */
+  private readonly needs: readonly (readonly Need[])[];
+  private readonly noTasks: readonly number[];
+  /** By column: what is left of the resources of the latest call. */
+  private readonly left: number[] = [0];
+  /** The indices of the requests by the sum of their amounts; null until it is needed. */
+  private bySum: Map<number, number[]> | null = null;
+
+  constructor(private readonly demand: readonly Request[]) {
+    this.noTasks = demand.map(() => 0);
+    this.needs = demand.map(({ resources }) => {
+      return [...resources].map(([name, amount]) => ({ column: this.columnFor(name), amount }));
+    });
+  }
+
+  /**
+   * Fits tasks into resources, request by request: as many as fit, up to a limit, unless the request excludes the agent.
+   * Returns the tasks by request.
+   */
+  take(resources: Resources, agent: Agent | undefined, limitOf: (request: Request, index: number) => number): number[] {
+    const taken = this.noTasks.slice();
+    this.load(resources);
+
+    for (let index = 0; index < taken.length; index++) {
+      const request = this.demand[index]!;
+      const tasks = this.fitting(index, limitOf(request, index));
+      if (tasks === 0 || (agent !== undefined && request.excludes?.(agent) === true)) continue;
+
+      taken[index] = tasks;
+      this.subtract(index, tasks);
+      if (this.isUsedUp) break;
+    }
+    return taken;
+  }
+
+  /** Whether the latest `take` has left nothing. */
+  get isUsedUp(): boolean {
+    return this.left.every((amount) => amount === 0);
+  }
+
+  /** Whether a task of a request fits into these resources. */
+  fits(index: number, resources: Resources): boolean {
+    this.load(resources);
+    return this.fitting(index, 1) > 0;
+  }
+
+  /** The indices of the requests whose tasks have exactly the amounts of these resources. */
+  sizedAs(resources: Resources): number[] {
+    this.load(resources);
+    return this.sizedAsLeft();
+  }
+
+  /** The indices of the requests with the size of this one, including itself. */
+  alike(index: number): number[] {
+    this.clear();
+    this.subtract(index, -1);
+    return this.sizedAsLeft();
+  }
+
+  private sizedAsLeft(): number[] {
+    const { needs, left } = this;
+    this.bySum ??= groupBy(needs.keys(), (index) => needs[index]!.reduce((sum, { amount }) => sum + amount, 0));
+
+    const candidates = this.bySum.get(left.reduce((sum, amount) => sum + amount)) ?? [];
+    return candidates.filter((index) => needs[index]!.every(({ column, amount }) => left[column] === amount));
+  }
+
+  private columnFor(name: string): number {
+    if (!this.columns.has(name)) this.columns.set(name, this.left.push(0) - 1);
+    return this.columns.get(name)!;
+  }
+
+  private clear(): void {
+    for (let column = 0; column < this.left.length; column++) this.left[column] = 0;
+  }
+
+  /** Sets `left` to the amounts that tasks can use, as `amountsFor` counts them. */
+  private load({ lots }: Resources): void {
+    this.clear();
+    for (const lot of lots) {
+      if (isPlain(lot)) this.left[this.columns.get(lot.descriptor.name) ?? OTHER]! += amountOf(lot);
+    }
+  }
+
+  private fitting(index: number, limit: number): number {
+    if (limit <= 0) return 0;
+
+    let tasks = limit;
+    for (const { column, amount } of this.needs[index]!) {
+      tasks = Math.min(tasks, Math.floor(this.left[column]! / amount));
+    }
+    return tasks;
+  }
+
+  private subtract(index: number, tasks: number): void {
+    for (const { column, amount } of this.needs[index]!) this.left[column]! -= tasks * amount;
+  }
+}
