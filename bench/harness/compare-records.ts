@@ -16,7 +16,7 @@ import type { Change, Side } from '../../src/sim/report/regression.js';
 import { shiftAnswer, type ShiftedFigure } from '../../src/sim/report/shift-answer.js';
 import { medianOf, shiftOf, shiftText, type WhichSide, whichSide } from '../../src/sim/report/shift.js';
 import OWN_CLUSTER from '../allocator/own-cluster/scenario.js';
-import { WARM_UP_FLAG } from './cold-times.js';
+import { marksColdTimes, WARM_UP_FLAG } from './cold-times.js';
 import { amountText } from './numbers.js';
 import { hasPhases, type Problem, sizeText } from './problem.js';
 import { type BenchRecord, isInterruption, recordFaults, type RunRecord } from './record.js';
@@ -190,13 +190,17 @@ function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, prob
   const later = counterpartsIn(b, run);
   const busy = whichSide(wasMostlyBusy(earlier), wasMostlyBusy(later));
 
+  // An older record does not say whether it is cold. It is taken to be from the same command as the other side.
+  const isColdUnknown = [...a.runs, ...b.runs].some(({ result }) => !marksColdTimes(result.version));
+
   const steps = run.measurements.flatMap(({ metric: name }): Step[] => {
     const before = estimatesOf(earlier, name, problem);
     const after = estimatesOf(later, name, problem);
     if (after.length === 0) return [];
 
     const isCold = (one: RunRecord): boolean => isColdIn(one, name);
-    const cold = whichSide(earlier.some(isCold), later.some(isCold));
+    const marked = whichSide(earlier.some(isCold), later.some(isCold));
+    const cold = marked !== null && isColdUnknown ? 'both' : marked;
     const lowerBound = whichSide(hasLowerBound(earlier, name), hasLowerBound(later, name));
 
     const shortestBefore = shortestTimes(earlier, name, problem);

@@ -101,6 +101,15 @@ test('cold times are not compared with warm ones, and a lower bound does not win
   assert.match(printed(timed(100), marked(4, { isLowerBound: true })), /^new cannot be .* new has only lower bounds/);
 });
 
+test('a baseline of a version that marks no cold times is compared with cold ones', () => {
+  const run = runOf('native', 'small', [100]);
+  const cold = recordOf([{ ...run, measurements: [{ ...run.measurements[0], isCold: true }] }]);
+  const baseline = { ...timed(4), version: '0.6.0' };
+
+  assert.match(printed(baseline, cold), /^new is worse than old in the cold times of /);
+  assert.match(printed(baseline, timed(100)), /^new is worse than old in "/);
+});
+
 test('cases are matched whatever the order of their keys', () => {
   const sized = (size) => recordOf([{ ...runOf('native', 'small', [10]), size }]);
   assert.match(gate(sized({ things: 2, kind: 'a' }), 0.2, sized({ kind: 'a', things: 2 })), /^0 passed/);
@@ -117,8 +126,8 @@ test('what only one side has is named, and a new case fails no gate', () => {
 test('a pipe gets the table of 0.5.0, and the answer goes to standard error', () => {
   const { out, err } = compare(sideOf('old', timed(9, 10, 11)), sideOf('new', timed(19, 20, 21)), null);
   assert.deepEqual(out.join('\n').split('\n').slice(0, 7), [
-    'A: 1 run, mete 0.1.0, Node v20.0.0, a cpu x 2',
-    'B: 1 run, mete 0.1.0, Node v20.0.0, a cpu x 2',
+    'A: 1 run, mete 0.7.0, Node v20.0.0, a cpu x 2',
+    'B: 1 run, mete 0.7.0, Node v20.0.0, a cpu x 2',
     '',
     'toy, native: 2 things',
     'step       A            B       B / A',

@@ -59,7 +59,7 @@ export function recordOf(runs: readonly RunRecord[]): BenchRecord {
   const calibration = { sort500kMs: 50, reads2500kMs: 100, dependentReads250kMs: 10 };
   return {
     schema: 1,
-    version: '0.1.0',
+    version: '0.7.0',
     commit: 'abc',
     node: 'v20.0.0',
     at: '2026-01-01T00:00:00.000Z',

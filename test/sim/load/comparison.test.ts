@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
-import { setupOf, withWarmUpForTasks } from '../../../src/clients/cli/load/setup.js';
+import { setupOf } from '../../../src/clients/cli/load/setup.js';
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import { loadAnswer } from '../../../src/sim/load/answer.js';
 import { comparisonAnswer, gateReservations } from '../../../src/sim/load/comparison-answer.js';
@@ -260,14 +260,6 @@ test('a test without a verdict advises only flags that would change it', () => {
   assert.equal(advice('batches', { tasks: 2000, jobTasks: 1 }), 'raise --tasks, or lower --warm-up.');
   assert.equal(advice('tasks', { tasks: 2000, warmUpMs: 0 }), 'raise --tasks.');
   assert.equal(advice('batches', { tasks: 9000, warmUpMs: 0 }), 'raise --duration, or lower --job-tasks.');
-});
-
-test('the default warm-up takes half of a test that would end within it', () => {
-  const warmUpOf = (given) => withWarmUpForTasks(setupOf('steady', given), given).parameters.warmUpMs;
-  assert.deepEqual(
-    [{ tasks: 2000 }, { tasks: 9000 }, { tasks: 2000, warmUpMs: 5000 }].map(warmUpOf),
-    [1000, 3000, 5000],
-  );
 });
 
 test('a rate that the generator has limited, and latencies without the unfinished tasks, are lower bounds', () => {

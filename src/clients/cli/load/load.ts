@@ -22,7 +22,7 @@ import { paragraph, printAnswer, terminalOf } from '../result-text.js';
 import { watchSignals } from './interrupts.js';
 import { runOneTest, type TestEnd, type TestPlan } from './one-test.js';
 import { comparisonText, resultText, trialLine } from './output.js';
-import { openWorkload, setupOf, withWarmUpForTasks } from './setup.js';
+import { openWorkload, setupOf } from './setup.js';
 
 /** Default growth and maximum duration of a test with an objective. */
 const RAMP = { growth: 1.25, durationMs: 600_000 };
@@ -38,7 +38,7 @@ export function load(
   masterSource: string,
 ): Promise<number> {
   const objective = config.until === undefined ? null : parseObjective(config.until);
-  const setup = withWarmUpForTasks(setupOf(name, config, objective === null ? {} : RAMP), config);
+  const setup = setupOf(name, config, objective === null ? {} : RAMP);
   return runTest({ setup, objective, config, masterSource }, context);
 }
 

@@ -51,18 +51,6 @@ function withWarmUp(parameters: ScenarioParameters, given: Given): ScenarioParam
   return rejectValue('--duration', printDuration(durationMs), reason, 'raise it, or reduce --warm-up');
 }
 
-/**
- * The same for a test that would submit all its tasks within the default warm-up, and then end. A simulation does not
- * need this: it measures until its tasks have ended.
- */
-export function withWarmUpForTasks(setup: Setup, given: Given): Setup {
-  const { tasks, rate, warmUpMs } = setup.parameters;
-  const arrivalsMs = tasks > 0 && rate > 0 ? (1000 * tasks) / rate : Infinity;
-  if (given.warmUpMs !== undefined || arrivalsMs > warmUpMs) return setup;
-
-  return { ...setup, parameters: { ...setup.parameters, warmUpMs: Math.floor(arrivalsMs / 2) } };
-}
-
 function givenParameters(given: Given): Partial<ScenarioParameters> {
   const keys = Object.keys(SCENARIO_SETTINGS) as Key[];
   return Object.fromEntries(keys.flatMap((key) => (given[key] === undefined ? [] : [[key, given[key]]])));
