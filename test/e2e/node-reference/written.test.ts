@@ -36,17 +36,16 @@ const FILES = {
   'global/shared/tools.js': "exports.id = 'global';",
   'global/plugin/package.json': '{}',
   'global/plugin/index.js': "exports.id = 'plugin';",
-  'lib/passes-on.mjs': "import './settings.mjs'; export * from 'reads';",
+  'lib/passes-on.mjs': "export * from 'reads';",
   'lib/calls-back.mjs': "import { work } from '../entered-late.mjs'; work();",
-  'lib/settings.mjs': "globalThis.setting = 'set';",
+  'lib/ticks.mjs': "export const ticks = []; Promise.resolve().then(() => ticks.push('tick'));",
   'node_modules/reads/package.json': '{ "type": "module", "exports": "./index.js" }',
-  'node_modules/reads/index.js': `export const seen = [globalThis.setting, typeof import.meta.url];
+  'node_modules/reads/index.js': `export const seen = typeof import.meta.url;
     export let count = await 0; export const add = () => count++; export { count as default };`,
   'node_modules/plain/package.json': '{ "type": "module", "exports": "./index.js" }',
   'node_modules/plain/index.js': 'export const url = import.meta.url;',
   'node_modules/addon/package.json': '{}',
   'node_modules/addon/binding.gyp': '',
-  'node_modules/addon/index.js': 'module.exports = [globalThis.setting];',
   'node_modules/starred/package.json': '{ "type": "module", "exports": { "./*": "./lib/*" } }',
   'node_modules/starred/lib/part.js': "export const id = 'part';",
 };
@@ -57,8 +56,10 @@ const EQUAL: Record<string, string> = {
   'without-manifest.cjs': "exports.work = () => [require('bare').id, require('shared/tools').id];",
   'umd.mjs': "import umd from 'umd'; export const work = () => umd.id;",
   'computed-global.cjs': "exports.work = () => require(['plug', 'in'].join('')).id;",
-  'in-order.mjs': `import './lib/settings.mjs'; import live, { add, count, seen } from 'reads'; import * as all from 'plain';
-    import addon from 'addon'; export const work = () => [seen, addon, add(), count, live, Object.keys(all)];`,
+  'live.mjs': `import live, { add, count } from 'reads'; import * as all from 'plain';
+    export const work = async () => [add(), count, live, Object.keys(all), (await import('plain')) === all];`,
+  'one-tick.mjs': `import { ticks } from './lib/ticks.mjs'; import 'plain'; const early = [...ticks];
+    export const work = () => [early, ticks];`,
   'addon-data.mjs': "import data from 'addon/package.json' with { type: 'json' }; export const work = () => data;",
   'late-order.cjs': "exports.work = async () => Object.keys(await import('./lib/passes-on.mjs')).sort();",
   'late-default.cjs': "exports.work = async () => Object.keys((await import('placed')).default);",
@@ -133,10 +134,10 @@ test('under tsx, a name that a pattern of exports matches is refused without its
   assert.equal(await idsUnderTsx('starred/part.js'), 'part part\n');
 });
 
-test('a module is refused if it imports a name that a travelling package lacks', async () => {
+test('a module fails if it imports a name that a travelling package lacks', async () => {
   project.write({ 'misspelt.mjs': moduleText('run: () => cuont,', "import { cuont } from 'reads';") });
 
-  assert.match((await project.mete('run', './misspelt.mjs')).stderr, /INVALID_ARGUMENT[^]*cuont/);
+  assert.match((await project.mete('run', './misspelt.mjs')).stderr, /export named 'cuont'/);
 });
 
 for (const [file, [, value]] of Object.entries(ONLY_ON_AGENTS)) {

@@ -77,8 +77,6 @@ function hasChanged(path: string, sent: TreeEntry): boolean {
 export class BundlePackages {
   /** The folders that travel. */
   readonly travelling = new Set<string>();
-  /** The files whose imports of those packages run first (import-order.ts). */
-  readonly inCycles = new Set<string>();
   readonly adopted = new Set<string>();
   readonly runTimeNames: RunTimeNames;
   readonly namedFiles: NamedFiles;

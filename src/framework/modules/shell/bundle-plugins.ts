@@ -11,7 +11,6 @@ import { packageNameOf } from '../worker/sent-code.js';
 import type { BundlePackages } from './bundle-packages.js';
 import { isStrict, loadsIn, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
-import { importInOrder, IN_ORDER, serveImportsInOrder } from './import-order.js';
 import { latePackages, resolvesLate } from './late-imports.js';
 import { MODULE_AT } from './module-parents.js';
 import { ADAPTER, serveAdapters } from './node-interop.js';
@@ -165,7 +164,7 @@ const REQUIRED = 'required';
 
 /** Whether an input of a build is no file. */
 export function isGenerated(input: string): boolean {
-  return [REQUIRED, SENT_PLACE, ADAPTER, IN_ORDER].some((namespace) => input.startsWith(`${namespace}:`));
+  return [REQUIRED, SENT_PLACE, ADAPTER].some((namespace) => input.startsWith(`${namespace}:`));
 }
 
 class ImportRules {
@@ -213,15 +212,13 @@ class ImportRules {
     if (isNative(folder) || (isProbe && (await this.resolve(given)) === '')) {
       packages.send({ name, folder });
       // Node needs the attribute, which the bundle would lose.
-      return given.with['type'] === 'json' ? null : importInOrder(given, byName(), packages.inCycles);
+      return given.with['type'] === 'json' ? null : { path: byName(), external: true };
     }
 
     if (!this.travelling.has(folder)) return null;
     const file = await this.resolve(given);
     if (!CODE.test(file)) return null;
-    return isCommonJs(file)
-      ? this.fileOutside(given, { name, folder }, file)
-      : importInOrder(given, byName(), packages.inCycles);
+    return isCommonJs(file) ? this.fileOutside(given, { name, folder }, file) : { path: byName(), external: true };
   }
 
   /** A path may lead into a package, as that to the module of an exported function. */
@@ -234,7 +231,7 @@ class ImportRules {
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
   private fileOutside(given: OnResolveArgs, { name, folder }: Package, file: string): OnResolveResult {
     const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
-    if (!isCommonJs(file)) return importInOrder(given, path, this.packages.inCycles);
+    if (!isCommonJs(file)) return { path, external: true };
     return this.node.importedScript(given, file) ?? { path, namespace: REQUIRED, pluginData: file };
   }
 
@@ -272,7 +269,6 @@ export function importRules(packages: BundlePackages, node: NodeRules, hint: str
     setup(set) {
       const rules = new ImportRules(set, packages, node, hint);
 
-      serveImportsInOrder(set);
       set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path, pluginData }) => {
         const parent = parentOf(packages, pluginData as string);
         const request = JSON.stringify(path);

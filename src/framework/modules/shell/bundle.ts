@@ -33,7 +33,6 @@ import {
   sourceFiles,
 } from './bundle-plugins.js';
 import { DecoratorMetadata } from './decorator-metadata.js';
-import { findCycles, withImportsInOrder } from './import-order.js';
 import { NodeRules } from './node-rules.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { exportConditions, hasRunner } from './program-settings.js';
@@ -223,7 +222,7 @@ interface Bundling {
 
 type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 
-/** Null: the build has found the parents of modules or import cycles, and must be repeated with them. */
+/** Null: the build has found the parents of modules, and must be repeated with them. */
 async function build(
   stdin: StdinOptions,
   bundling: Bundling,
@@ -264,23 +263,11 @@ async function build(
   });
 
   const { entryPoint = '' } = Object.values(metafile.outputs).find((one) => 'entryPoint' in one) ?? {};
-  if (packages.parents.complete(metafile, entryPoint) || findCycles(metafile, packages.inCycles)) return null;
+  if (packages.parents.complete(metafile, entryPoint)) return null;
 
   const [map, code] = outputFiles;
   const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !isGenerated(name));
-  return {
-    code: Buffer.from(withImportsInOrder(code!.text)),
-    map: map!.text,
-    sources: files.map((name) => resolve(name)),
-  };
-}
-
-/** Whether the user imports a name that a travelling package lacks. In the next build, it would just be undefined. */
-function isWrongImport({ text, location }: Message, packages: BundlePackages): boolean {
-  const [, file] = /^No matching export in "([^"]+)"/.exec(text) ?? [];
-  if (file === undefined || location === null || packages.ownerOf(resolve(location.file)) !== null) return false;
-
-  return packages.travelling.has(packages.ownerOf(resolve(file))?.folder ?? '');
+  return { code: code!.contents, map: map!.text, sources: files.map((name) => resolve(name)) };
 }
 
 /**
@@ -322,11 +309,10 @@ async function buildWithoutPackages(
         const owner = location !== null && /\.[cm]?js$/.test(location.file) ? packageOf(resolve(location.file)) : null;
         if (owner !== null) packages.send(owner);
       }
-      const isFinal = errors.some((one) => isWrongImport(one, packages));
-      if (travelling.size > before && !isFinal) continue;
+      if (travelling.size > before) continue;
 
       const reasons = errors.slice(0, 3).map(messageText).join('; ');
-      if (packages.bundlesMatches && !isFinal) {
+      if (packages.bundlesMatches) {
         packages.bundlesMatches = false;
         warning = `${name}: the files that a computed path may load are not bundled: ${reasons}`;
         continue;
