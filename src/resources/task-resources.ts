@@ -77,3 +77,8 @@ export function hasPort({ lots }: Resources, port: number): boolean {
       descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!),
   );
 }
+
+/** The ids of the persistent volumes among these resources. */
+export function volumeIdsIn({ lots }: Resources): string[] {
+  return lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
+}

@@ -6,6 +6,7 @@ import type { Agent, MasterState } from '../../master/core/state.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
+import { volumeIdsIn } from '../../resources/task-resources.js';
 import { collectFindings, type Findings, updateFindings } from './restore/findings.js';
 import { deadAfterMs, OutageWatch, type OutageStage } from '../../master/core/agents/outage.js';
 import { isOutOfContact, totalPingTimeoutMs } from '../../master/core/agents/pings.js';
@@ -121,7 +122,7 @@ export function watchAgents(
       if (hasSameStatus && last.link === link && last.checkpointed === checkpointed) continue;
 
       isChanged = true;
-      const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
+      const volumes = volumeIdsIn(checkpointed);
       const facts = factsOf(agent.info, {
         status,
         isDrained,

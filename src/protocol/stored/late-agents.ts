@@ -12,7 +12,7 @@ const deletedJob = object(
     principal: optional(text('Whose tasks end; empty: those without a principal; absent: all in the role.')),
     number: optional(integer('Its number.')),
     frameworkId: optional(frameworkId),
-    restoredMs: optional(timeMs('The tasks of its name from before this restore are its own, too.', 'restored')),
+    lastLaunchMs: optional(timeMs('The tasks of its name up to this date are its own, too.', 'lastLaunch')),
   },
   'A job that a user has deleted.',
 );

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noticeOf } from '../../../src/jobs/core/view.js';
+import { launchMsIn } from '../../../src/protocol/legacy-text.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
@@ -413,4 +414,40 @@ test('a database that was started while the clock was ahead is taken back after 
     on.view('db').volumes!.map(({ id }) => id),
     listed,
   );
+});
+
+function volumeIdsOf(on: ControlledCluster): string[] {
+  return on.view('db').volumes!.map(({ id }) => id);
+}
+
+test('a lost job does not list a kept volume of an index that it never had', () => {
+  const on = twoAgents();
+  settle(on, () => on.apply({ ...DB, count: 2 }));
+  deleteJob(on, 'db');
+  const restore = on.backUp();
+  settle(on, () => on.apply(DB));
+  const own = volumeIdsOf(on);
+
+  settle(on, restore);
+  assert.deepEqual(volumeIdsOf(on), own);
+});
+
+test('a lost job keeps the volume of its task, although a kept one has a later date', () => {
+  const on = twoAgents();
+  const restore = on.backUp();
+  settle(on, () => on.apply(OTHER));
+  on.cluster.jobs!.state.lastNumber += 3_600_000;
+  settle(on, () => on.apply(DB));
+  const [kept] = volumeIdsOf(on);
+  deleteJob(on, 'db');
+
+  on.cluster.jobs!.state.lastNumber = 0;
+  settle(on, () => on.apply(DB));
+  const [own, tasks] = [volumeIdsOf(on), on.tasks()];
+  assert.ok(launchMsIn(kept!) > launchMsIn(own[0]!));
+
+  for (const step of [restore, () => on.apply(DB), () => on.failOver()]) {
+    settle(on, step);
+    assert.deepEqual([volumeIdsOf(on), on.tasks()], [own, tasks]);
+  }
 });

@@ -16,6 +16,7 @@
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isRecurring } from '../after.js';
 import { runsSpec } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
@@ -39,7 +40,7 @@ import {
   predecessorsFirst,
 } from './catch-up.js';
 import { type Attempt, attemptsIn, isSince } from './evidence.js';
-import { type Findings, type FoundTask, foundTasks, foundVolumes } from './findings.js';
+import { type Findings, type FoundTask, foundTasks } from './findings.js';
 import { runBeginMs } from './job-run.js';
 import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
@@ -47,7 +48,7 @@ import { misdatedTest } from './misdated.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
-import { mayAdopt, storedVolumeOf } from './unadopted.js';
+import { likeliestVolumes, mayAdopt, storedVolumeOf } from './unadopted.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
@@ -57,7 +58,7 @@ const RUNS_LATER = 'a restore has given it instances that run a later descriptio
 
 function usesOtherVolume({ stored: { volumes = [] } }: Job, { task, index }: FoundTask): boolean {
   const own = volumes.find((volume) => volume.index === index);
-  const used = task.resources.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
+  const used = volumeIdsIn(task.resources);
   return own !== undefined && used.length > 0 && !used.includes(idOf(own));
 }
 
@@ -207,17 +208,17 @@ function endWait(state: ControllerState, findings: Findings, job: Job, effects: 
   if (spec.schedule !== undefined) resumeSchedule(state, job, effects);
 }
 
-/** Each index gets its latest volume: the one in the backup may have been lost or deleted since. */
+/** A later volume replaces that of the backup, which may have been lost or deleted since. */
 function adoptVolumes(state: ControllerState, findings: Findings, job: Job): void {
   const { spec } = job.stored;
   if (spec.volume === undefined) return;
 
-  for (const found of foundVolumes(findings, spec.name)) {
-    const { id, index, role } = found;
+  for (const found of likeliestVolumes(state, findings, job)) {
+    const { id, index } = found;
     const { volumes = [] } = job.stored;
     const own = volumes.find((volume) => volume.index === index);
     const isLatest = own === undefined || launchMsIn(idOf(own)) < launchMsIn(id);
-    if (!isLatest || role !== roleOf(job) || !mayAdopt(state, found)) continue;
+    if (!isLatest) continue;
 
     const others = volumes.filter((volume) => volume !== own);
     amend(state, job, { volumes: [...others, storedVolumeOf(found)] });

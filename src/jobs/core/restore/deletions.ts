@@ -30,15 +30,15 @@ function ownsEarlierTasks(findings: Findings, { stored: { spec, createdMs } }: J
 export function noteDeletion(state: ControllerState, job: Job): void {
   const { findings, nowMs, principal, driver } = state;
   const isRecent = findings !== null && nowMs <= findings.restoredMs + UNKNOWN_AGENTS_MS;
-  const restoredMs = isRecent && ownsEarlierTasks(findings, job) ? findings.lastLaunchMs : undefined;
-  if (restoredMs === undefined && !hasSilentAgents(state)) return;
+  const lastLaunchMs = isRecent && ownsEarlierTasks(findings, job) ? findings.lastLaunchMs : undefined;
+  if (lastLaunchMs === undefined && !hasSilentAgents(state)) return;
 
   const role = roleOf(job);
   const identity = defined({
     principal: state.mayManage(role) ? undefined : (principal ?? ''),
     number: job.stored.number,
     frameworkId: driver.frameworkId ?? undefined,
-    restoredMs,
+    lastLaunchMs,
   });
   const deleted = { name: job.stored.spec.name, role, ...identity };
 

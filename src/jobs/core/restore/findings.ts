@@ -11,6 +11,7 @@ import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/sche
 import type { JobOperation, JobRegistry } from '../../../protocol/stored/jobs.js';
 import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
+import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
 import { stampIn } from './task-stamp.js';
@@ -23,6 +24,9 @@ export const RESTORE_GRACE_MS = 7_500;
 
 /** So many numbers count as given in each second since the backup. Then two restores of one backup differ, too. */
 const LOST_NUMBERS_PER_SECOND = 10;
+
+/** No clock is further ahead. An id with a later date is a user's own word, as in the volume `db.0.snapshot`. */
+const MOST_AHEAD_MS = 366 * 86_400_000;
 
 interface Found {
   readonly index: number;
@@ -77,6 +81,8 @@ export interface Findings extends AllEvidence {
   readonly rejected: Set<Task>;
   /** By the name of their job and by id; also those that their job has. */
   readonly volumes: Map<string, Map<string, FoundVolume>>;
+  /** The ids of the volumes that this leader has seen in use by tasks, except by those of deleted jobs. */
+  readonly mounted: Set<string>;
   /** The framework of the tasks of each principal. */
   readonly frameworks: Map<string | null, FrameworkId>;
 }
@@ -123,6 +129,7 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
     decided: new Set(),
     rejected: new Set(),
     volumes: new Map(),
+    mounted: new Set(),
     frameworks: new Map(),
   };
 }
@@ -172,7 +179,7 @@ function isOfDeletedJob(findings: Findings, name: string, { id, role, framework,
   const hasItsNumber = ({ frameworkId, number = 0 }: DeletedJob): boolean =>
     frameworkId === framework.id && number === stampIn(extras.labels)?.number;
   const isEarlier = (job: DeletedJob): boolean =>
-    job.role === role && (job.principal ?? principal) === principal && launchMsIn(id) <= (job.restoredMs ?? -1);
+    job.role === role && (job.principal ?? principal) === principal && launchMsIn(id) <= (job.lastLaunchMs ?? -1);
 
   const deleted = findings.deleted.get(name) ?? [];
   return deleted.some((job) => hasItsNumber(job) || isEarlier(job));
@@ -191,6 +198,8 @@ export function collectFindings(findings: Findings, agent: Agent): void {
     if (isOfDeletedJob(findings, name, task)) {
       findings.decided.add(id);
       tasks.get(name)?.delete(id);
+    } else {
+      for (const volume of volumeIdsIn(task.resources)) findings.mounted.add(volume);
     }
 
     // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.
@@ -207,7 +216,7 @@ export function collectFindings(findings: Findings, agent: Agent): void {
     const owner = ownerIn(id);
     if (owner === null || !predatesRestore(findings, id)) continue;
 
-    noteLaunch(findings, id);
+    if (launchMsIn(id) <= findings.restoredMs + MOST_AHEAD_MS) noteLaunch(findings, id);
     const role = resource.reservations?.at(-1)?.role ?? '*';
     const volume = { id, agent, resource, index: owner.index, principal, role };
     volumes.set(owner.name, (volumes.get(owner.name) ?? new Map<string, FoundVolume>()).set(id, volume));

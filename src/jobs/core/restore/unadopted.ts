@@ -7,7 +7,7 @@ import { isLost, volumeMbOf } from '../policies.js';
 import { type ControllerState, hostOf, type Job, roleOf } from '../state.js';
 import { idOf } from '../volumes.js';
 import type { Attempt } from './evidence.js';
-import { type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
+import { type Findings, type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
 
 const NAMED_IDS = 3;
 
@@ -26,18 +26,29 @@ export function storedVolumeOf({ index, agent, resource, principal }: FoundVolum
 }
 
 /**
- * A lost job takes its volumes only when it is described again, but a user can delete them with it. It has the latest
- * one of each index: a user may have kept the earlier ones when deleting another job of that name.
+ * For each index, the found volume that is in use, or else the latest. A user may have kept others when deleting an
+ * earlier job of this name, and their dates may be wrong.
+ */
+export function likeliestVolumes(state: ControllerState, findings: Findings, job: Job): FoundVolume[] {
+  const useOf = ({ id }: FoundVolume): number => Number(findings.mounted.has(id));
+  const found = foundVolumes(findings, job.stored.spec.name);
+  const own = found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
+
+  own.sort((a, b) => useOf(a) - useOf(b) || launchMsIn(a.id) - launchMsIn(b.id));
+  return [...new Map(own.map((one) => [one.index, one])).values()];
+}
+
+/**
+ * A lost job takes its volumes only when it is described again, but a user can delete them with it. So it lists only
+ * those that are certainly its own, because its tasks have mounted them.
  */
 export function listedVolumes(state: ControllerState, job: Job): readonly StoredVolume[] {
+  const { findings } = state;
   const { spec, volumes = [] } = job.stored;
-  if (state.findings === null || !isLost(spec)) return volumes;
+  if (findings === null || !isLost(spec)) return volumes;
 
-  const found = foundVolumes(state.findings, spec.name);
-  const own = found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
-  const oldestFirst = own.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id));
-  const latest = new Map(oldestFirst.map((one) => [one.index, one]));
-  return [...latest.values()].map(storedVolumeOf);
+  const used = likeliestVolumes(state, findings, job).filter(({ id }) => findings.mounted.has(id));
+  return used.map(storedVolumeOf);
 }
 
 /** Why a description cannot take back the volumes of its name: their size is fixed. Empty if it can. */
