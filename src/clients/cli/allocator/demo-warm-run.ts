@@ -3,7 +3,7 @@
 const MOST_RUNS = 10;
 
 /** V8 has compiled the code early in runs that take so much CPU time together. */
-const WARM_CPU_MS = 1500;
+const WARM_CPU_MS = 600;
 
 export const ROUGH_NOTE = `Each time is the best of up to ${MOST_RUNS} runs, so the ratios are rough.\nmete bench also measures the noise.`;
 
