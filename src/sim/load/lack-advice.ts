@@ -17,12 +17,13 @@ function endOf({ setup, counts, objective }: Test): '--step' | '--tasks' | '--du
 
 export function lackText(lacks: Lack, test: Test): string {
   const { setup } = test;
-  const { jobTasks, warmUpMs, rate } = effectiveParameters(setup);
+  const { jobTasks, warmUpMs, rate, tasks } = effectiveParameters(setup);
   const end = endOf(test);
+  const endsInWarmUp = end === '--tasks' && (1000 * tasks) / rate <= warmUpMs;
 
   const longer = end === 'trace' ? 'use a longer trace' : `raise ${end}`;
   const shorterWarmUp = warmUpMs > 0 && end !== '--step' && 'lower --warm-up';
-  const smallerJobs = jobTasks !== 1 && setup.trace === undefined && 'lower --job-tasks';
+  const smallerJobs = jobTasks !== 1 && setup.trace === undefined && !endsInWarmUp && 'lower --job-tasks';
   const higherRate = rate > 0 && end !== '--tasks' && 'raise --rate';
   const anyOf = (...changes: (string | false)[]): string => changes.filter((one) => one !== false).join(', or ');
 

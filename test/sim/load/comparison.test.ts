@@ -258,6 +258,7 @@ test('a test without a verdict advises only flags that would change it', () => {
     return loadAnswer({ ...withParameters(parameters), counts, verdict }).split('; ')[1];
   };
   assert.equal(advice('batches', { tasks: 2000, jobTasks: 1 }), 'raise --tasks, or lower --warm-up.');
+  assert.equal(advice('batches', { tasks: 2000, rate: 1000, warmUpMs: 3000 }), 'raise --tasks, or lower --warm-up.');
   assert.equal(advice('tasks', { tasks: 2000, warmUpMs: 0 }), 'raise --tasks.');
   assert.equal(advice('batches', { tasks: 9000, warmUpMs: 0 }), 'raise --duration, or lower --job-tasks.');
 });
