@@ -26,16 +26,20 @@ export function storedVolumeOf({ index, agent, resource, principal }: FoundVolum
 }
 
 /**
- * For each index, the found volume that is in use, or else the latest. A user may have kept others when deleting an
- * earlier job of this name, and their dates may be wrong.
+ * For each index, the latest found volume: earlier ones were kept from a deleted job, or left on a lost agent, where a
+ * task may still mount them. A date after the restore is wrong, so it does not displace a volume that is in use.
  */
 export function likeliestVolumes(state: ControllerState, findings: Findings, job: Job): FoundVolume[] {
-  const useOf = ({ id }: FoundVolume): number => Number(findings.mounted.has(id));
+  const isMounted = ({ id }: FoundVolume): boolean => findings.mounted.has(id);
+  const isAhead = ({ id }: FoundVolume): boolean => launchMsIn(id) > findings.restoredMs;
   const found = foundVolumes(findings, job.stored.spec.name);
   const own = found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
 
-  own.sort((a, b) => useOf(a) - useOf(b) || launchMsIn(a.id) - launchMsIn(b.id));
-  return [...new Map(own.map((one) => [one.index, one])).values()];
+  const inUse = new Set(own.filter((one) => isMounted(one) && !isAhead(one)).map(({ index }) => index));
+  const credible = own.filter((one) => isMounted(one) || !isAhead(one) || !inUse.has(one.index));
+
+  credible.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id));
+  return [...new Map(credible.map((one) => [one.index, one])).values()];
 }
 
 /**
