@@ -71,6 +71,8 @@ export interface Batch {
   /** Its end has been seen and checked. */
   hasEnded?: boolean;
   isDeleted?: boolean;
+  /** The history has its deletion, so only a backup that has it brings it back. */
+  wasDeleted?: boolean;
   /** A backup that lacks it was restored, so it starts nothing any more. */
   isLost?: boolean;
   /** It is lost, and perhaps no source knows it. */
@@ -184,21 +186,19 @@ export class Model {
   }
 
   /** Jobs return to their descriptions in the backup. Volumes, running instances and results stay. */
-  restore(snapshot: Snapshot, isUpgraded = true): void {
-    for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)), isUpgraded);
+  restore(snapshot: Snapshot): void {
+    for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)));
 
     for (const batch of this.batches.values()) {
       const saved = snapshot.batches.get(batch.name);
       batch.isLost = saved === undefined || saved.isLost;
       batch.isForgotten = batch.isLost && batch.isScheduled;
-      if (saved === undefined && batch.isDeleted) continue;
-
-      batch.isDeleted = saved?.isDeleted;
-      batch.hasEnded = saved?.hasEnded;
+      batch.isDeleted = saved === undefined ? batch.wasDeleted : saved.isDeleted;
+      batch.hasEnded = saved === undefined ? batch.wasDeleted : saved.hasEnded;
     }
   }
 
-  private restoreService(name: string, saved: Service | undefined, isUpgraded: boolean): void {
+  private restoreService(name: string, saved: Service | undefined): void {
     const present = this.services.get(name);
     if (saved?.isListed !== true) {
       // A backup may have a service without its description. That returns, too, if it was deleted since.
@@ -207,13 +207,13 @@ export class Model {
       return;
     }
 
-    if (name === DB && isUpgraded && saved.release.id === present?.release.id) {
+    if (name === DB && saved.release.id === present?.release.id) {
       const lastRuns = [...this.volumes.keys()].map((index) => this.runsOf(DB, index).at(-1)!);
       this.mayNeedDowngrade = lastRuns.some(({ facts: [release] }) => Number(release) !== saved.release.id);
     }
 
     const isSame = saved.release.id === present?.release.id && saved.owner === present.owner;
-    if (name === DB && isUpgraded && present !== undefined && (!isSame || saved.count < present.count)) {
+    if (name === DB && present !== undefined && (!isSame || saved.count < present.count)) {
       // The backup's further instances may start, and end when the owner applies the latest file.
       if (saved.count > present.count) this.steady.delete(name);
 

@@ -67,7 +67,7 @@ const restore: Action = async (world, random) => {
   await restoreFile(world, file);
 
   world.readWitness();
-  model.restore(snapshot, world.isUpgraded);
+  model.restore(snapshot);
   for (const { host } of world.drained) model.closed.delete(host);
   for (const agent of cluster.agents) if (!agents.includes(agent)) world.forgotten.add(agent);
 

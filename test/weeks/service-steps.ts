@@ -189,7 +189,7 @@ const remove: Action = async (world, random) => {
   const user = random.pick(TEAM);
 
   const ended = [...model.batches.values()].filter((one) => one.hasEnded && !one.isDeleted && !one.isForgotten);
-  for (const batch of ended) batch.isDeleted = true;
+  for (const batch of ended) Object.assign(batch, { isDeleted: true, wasDeleted: true });
   if (ended.length > 0) await succeed(world, user, ['delete', ...ended.map(({ name }) => name)]);
   if (await endLost(world, user, 'delete')) return;
 
