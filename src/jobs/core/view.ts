@@ -26,7 +26,8 @@ import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import { withheldVolumeText } from './restore/first-volumes.js';
-import { keptSizeText, listedVolumes, outdatedText, unadoptedText } from './restore/unadopted.js';
+import { listedVolumes } from './restore/own-volumes.js';
+import { keptSizeText, outdatedText, unadoptedText } from './restore/unadopted.js';
 import {
   type ControllerState,
   type Instance,

@@ -452,28 +452,31 @@ test('a lost job keeps the volume of its task, although a kept one has a later d
   }
 });
 
-test('a stopped job returns to its latest volume, although a task on a lost agent mounts an earlier one', () => {
-  const on = twoAgents();
-  const restore = on.backUp();
-  settle(on, () => on.apply(DB));
-  const { agent_id: agentId } = on.view('db').volumes![0]!;
-  const { hostname } = on.cluster.master.state.agents.get(agentId)!.info;
-  const earlier = volumeIdsOf(on);
+for (const aheadMs of [0, 3_600_000]) {
+  test(`a stopped job returns to its latest volume (${aheadMs} ms ahead), not to one in use on a lost agent`, () => {
+    const on = twoAgents();
+    const restore = on.backUp();
+    settle(on, () => on.apply(DB));
+    const { agent_id: agentId } = on.view('db').volumes![0]!;
+    const { hostname } = on.cluster.master.state.agents.get(agentId)!.info;
+    const earlier = volumeIdsOf(on);
 
-  settle(
-    on,
-    () => on.network.cut(hostname, 'master'),
-    () => on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId }),
-    () => on.call({ type: 'STOP', name: 'db' }),
-  );
-  const latest = volumeIdsOf(on);
-  assert.notDeepEqual(latest, earlier);
+    on.cluster.jobs!.state.lastNumber += aheadMs;
+    settle(
+      on,
+      () => on.network.cut(hostname, 'master'),
+      () => on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId }),
+      () => on.call({ type: 'STOP', name: 'db' }),
+    );
+    const latest = volumeIdsOf(on);
+    assert.notDeepEqual(latest, earlier);
 
-  restore();
-  settle(
-    on,
-    () => on.network.healAll(),
-    () => on.apply(DB),
-  );
-  assert.deepEqual(volumeIdsOf(on), latest);
-});
+    restore();
+    settle(
+      on,
+      () => on.network.healAll(),
+      () => on.apply(DB),
+    );
+    assert.deepEqual(volumeIdsOf(on), latest);
+  });
+}

@@ -45,10 +45,11 @@ import { runBeginMs } from './job-run.js';
 import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { misdatedTest } from './misdated.js';
+import { likeliestVolumes } from './own-volumes.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
-import { likeliestVolumes, mayAdopt, storedVolumeOf } from './unadopted.js';
+import { mayAdopt, storedVolumeOf } from './unadopted.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;

@@ -81,8 +81,8 @@ export interface Findings extends AllEvidence {
   readonly rejected: Set<Task>;
   /** By the name of their job and by id; also those that their job has. */
   readonly volumes: Map<string, Map<string, FoundVolume>>;
-  /** The ids of the volumes that this leader has seen in use by tasks, except by those of deleted jobs. */
-  readonly mounted: Set<string>;
+  /** The ids of the volumes that this leader has seen in use, except by deleted jobs, and the number of that job. */
+  readonly mounted: Map<string, number>;
   /** The framework of the tasks of each principal. */
   readonly frameworks: Map<string | null, FrameworkId>;
 }
@@ -129,7 +129,7 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
     decided: new Set(),
     rejected: new Set(),
     volumes: new Map(),
-    mounted: new Set(),
+    mounted: new Map(),
     frameworks: new Map(),
   };
 }
@@ -199,7 +199,8 @@ export function collectFindings(findings: Findings, agent: Agent): void {
       findings.decided.add(id);
       tasks.get(name)?.delete(id);
     } else {
-      for (const volume of volumeIdsIn(task.resources)) findings.mounted.add(volume);
+      const number = stampIn(task.extras.labels)?.number ?? 0;
+      for (const volume of volumeIdsIn(task.resources)) findings.mounted.set(volume, number);
     }
 
     // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.

@@ -1,13 +1,12 @@
 /** What agents have under the name of a job from before a restore, although the job has not taken it. */
-import { launchMsIn } from '../../../protocol/legacy-text.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { StoredVolume } from '../../../protocol/stored/jobs.js';
 import { isLost, volumeMbOf } from '../policies.js';
-import { type ControllerState, hostOf, type Job, roleOf } from '../state.js';
+import { type ControllerState, hostOf, type Job } from '../state.js';
 import { idOf } from '../volumes.js';
 import type { Attempt } from './evidence.js';
-import { type Findings, type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
+import { type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
 
 const NAMED_IDS = 3;
 
@@ -23,36 +22,6 @@ export function storedVolumeOf({ index, agent, resource, principal }: FoundVolum
   const reservation = resource.reservations?.at(-1);
   const reserved = reservation?.type === 'DYNAMIC' && (reservation.principal ?? null) === principal;
   return { index, agentId: agent.id, resource, reserved, exists: true };
-}
-
-/**
- * For each index, the latest found volume: earlier ones were kept from a deleted job, or left on a lost agent, where a
- * task may still mount them. A date after the restore is wrong, so it does not displace a volume that is in use.
- */
-export function likeliestVolumes(state: ControllerState, findings: Findings, job: Job): FoundVolume[] {
-  const isMounted = ({ id }: FoundVolume): boolean => findings.mounted.has(id);
-  const isAhead = ({ id }: FoundVolume): boolean => launchMsIn(id) > findings.restoredMs;
-  const found = foundVolumes(findings, job.stored.spec.name);
-  const own = found.filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
-
-  const inUse = new Set(own.filter((one) => isMounted(one) && !isAhead(one)).map(({ index }) => index));
-  const credible = own.filter((one) => isMounted(one) || !isAhead(one) || !inUse.has(one.index));
-
-  credible.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id));
-  return [...new Map(credible.map((one) => [one.index, one])).values()];
-}
-
-/**
- * A lost job takes its volumes only when it is described again, but a user can delete them with it. So it lists only
- * those that are certainly its own, because its tasks have mounted them.
- */
-export function listedVolumes(state: ControllerState, job: Job): readonly StoredVolume[] {
-  const { findings } = state;
-  const { spec, volumes = [] } = job.stored;
-  if (findings === null || !isLost(spec)) return volumes;
-
-  const used = likeliestVolumes(state, findings, job).filter(({ id }) => findings.mounted.has(id));
-  return used.map(storedVolumeOf);
 }
 
 /** Why a description cannot take back the volumes of its name: their size is fixed. Empty if it can. */
