@@ -11,7 +11,7 @@ const MANY = `load --agents 5000 --mix plain:2000 --job-tasks 1 --rate 500 ${SHO
 const POOLS =
   "load --agents 2000 --agent-resources 'cpus:8;mem:16000' --task-cpus 2 --task-length 5secs --rate 0 --fill 0.8 " +
   '--mix plain:10,filtering:10,reviving:10,spreading:10,slow:5,pooling:2 ' +
-  '--warm-up 30secs --duration 60secs --allow-overload';
+  '--warm-up 30secs --duration 60secs --drain 3mins --allow-overload';
 const GATHERING =
   'bench offer-flow --quick --size agents=30 --size mix=gathering:3 --size percent=60 --size jobTasks=10 ' +
   '--contender mete-flow --contender mesos-flow';
