@@ -74,6 +74,7 @@ export function newTask(
     isMoving: false,
     isSurplus: false,
     trailers: undefined,
+    isSplit: false,
   };
 }
 

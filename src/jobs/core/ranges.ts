@@ -189,6 +189,7 @@ export function splitRange(
 
   const task = newTask(state, taskId, agentId, reportedMs === null ? null : startedMs);
   task.isKilling = isKilling;
+  task.isSplit = true;
   if (reportedMs !== null) task.trailers = [];
   state.changedInstances.add(current);
   setPhase(state, current, 'starting', task);

@@ -59,6 +59,8 @@ export interface InstanceTask {
   isSurplus: boolean;
   /** Other instances that it may run (ranges.ts); empty if it runs the last index of a range. */
   trailers: Instance[] | undefined;
+  /** This leader has split its range. The split may not be stored yet, so a resent status must wait for that too. */
+  isSplit: boolean;
 }
 
 /** The phases of an instance, and the fields that each has. Only instances.ts changes the phase. */

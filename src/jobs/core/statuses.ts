@@ -73,7 +73,7 @@ export function handleStatus(
     noteRunTime(state, instance, status);
     taskEnded(state, instance, instance.task, endOfIndex(instance, status), effects);
     acknowledgeOnceStored(state, status);
-  } else if (instance.task.trailers !== undefined && splitsRange(status)) {
+  } else if ((instance.task.trailers !== undefined || instance.task.isSplit) && splitsRange(status)) {
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {

@@ -156,6 +156,18 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
   );
 });
 
+test('an agent without ranges resends a status, and the master fails before the split is stored: no index repeats', () => {
+  const play = new ArrayPlay();
+  play.advance(100);
+  for (const ms of [21, 161, 1, 111, 171]) {
+    play.advance(ms);
+    play.on.failOver();
+  }
+
+  play.finish();
+  assert.deepEqual([play.on.job().succeeded, play.repeated()], [COUNT, []]);
+});
+
 test('after a stop, a retry does not repeat the indices that have succeeded in a range', () => {
   fc.assert(
     fc.property(fc.integer({ min: 100, max: 700 }), fc.boolean(), (afterMs, failsOver) => {
