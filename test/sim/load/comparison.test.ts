@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
-import { setupOf } from '../../../src/clients/cli/load/setup.js';
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import { loadAnswer } from '../../../src/sim/load/answer.js';
 import { comparisonAnswer, gateReservations } from '../../../src/sim/load/comparison-answer.js';
