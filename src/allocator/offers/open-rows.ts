@@ -5,7 +5,7 @@
  */
 import { Resources } from '../../resources/resources.js';
 import type { AllocatorState } from '../state.js';
-import { OfferColumns } from './offer-rows.js';
+import { isRow, OfferColumns, type Rows } from './offer-rows.js';
 
 export class OpenRows {
   offers = new OfferColumns(null);
@@ -29,6 +29,18 @@ export class OpenRows {
     if (!state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role)) return -1;
 
     return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
+  }
+
+  /** Whether all these rows are open. They must ascend, which shows that none is listed twice. */
+  hasAll(offers: OfferColumns, rows: Rows): boolean {
+    if (offers !== this.offers) return false;
+
+    for (let at = 0, last = -1, count = rows?.length ?? offers.count; at < count; at++) {
+      const row = rows === null ? at : rows[at];
+      if (!isRow(row, offers.count) || row <= last || !this.isOpen(row)) return false;
+      last = row;
+    }
+    return true;
   }
 
   /** Whether the row's agent is unchanged, and its client is active and states no demand. */

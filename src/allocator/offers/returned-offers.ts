@@ -45,6 +45,12 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
 /** Works like `recoverOffers`, for rows of a run. */
 export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
+  if (returns.openRows.hasAll(offers, rows)) returns.releaseOpen(rows, filters);
+  else recoverEachRow(returns, offers, rows, filters);
+  returns.returnedRows.add(offers, rows);
+}
+
+function recoverEachRow(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
   const listed = rows === null || isAscending(rows) ? null : new Set<number>();
   const addAll = (): void => {
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
@@ -57,7 +63,6 @@ export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, 
     }
   };
   runBatch(returns, filters, addAll, ({ position }) => rowNotHeld(offers, position));
-  returns.returnedRows.add(offers, rows);
 }
 
 function isAscending(rows: ArrayLike<number>): boolean {

@@ -17,6 +17,7 @@ import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
 import { filterDeadlineMs } from './allocated-resources.js';
+import type { Rows } from './offer-rows.js';
 import { OpenRows } from './open-rows.js';
 import type { OfferedValue } from './offered-values.js';
 import { ReturnedRows } from './returned-rows.js';
@@ -41,7 +42,7 @@ interface FollowUp {
 /** The numbers in the output of `Op.RELEASE` before the refusals. */
 const VERDICT_LENGTH = 2;
 
-/** Deferred returns are released in parts of this size, whose memory stays in the cache. */
+/** Returns that cannot fail are released in parts of this size, whose memory stays in the cache. */
 const PART_SIZE = 64;
 
 export class Returns {
@@ -83,6 +84,24 @@ export class Returns {
 
     this.isDeferred = false;
     this.finish();
+  }
+
+  /**
+   * Releases whole rows in parts. As one batch, a million rows would take 80 MB more, and a tenth more time.
+   * REQUIRES: `openRows.hasAll` is true for them.
+   */
+  releaseOpen(rows: Rows, filters: Filters | null): void {
+    const { agents, clientNumbers, values, count } = this.openRows.offers;
+    const end = rows?.length ?? count;
+
+    for (let start = 0; start < end; start += PART_SIZE) {
+      this.begin(filters);
+      for (let at = start; at < end && at < start + PART_SIZE; at++) {
+        const row = rows === null ? at : rows[at]!;
+        this.addStaged(row, clientNumbers[row]!, agents[row]!, this.stageOffered(values[row]!), true);
+      }
+      this.finish();
+    }
   }
 
   begin(filters: Filters | null): void {
