@@ -100,6 +100,20 @@ test('an exception after the end of a call is a warning, and the next call goes 
   }
 });
 
+test('a module that has an uncaught exception while it loads fails its calls, and no others', async () => {
+  const { work } = await load({
+    'stray.mjs': `import { isMainThread } from 'node:worker_threads';
+      if (!isMainThread) Promise.reject(new Error('no database'));
+      await new Promise((done) => setTimeout(done, 20));
+      export const work = () => 'done';`,
+  });
+
+  const failures = [1, 2].map((item) => assert.rejects(cluster.run(work!, item), { code: 'CRASHED' }));
+  assert.equal(await cluster.run(() => 'fine'), 'fine');
+  await Promise.all(failures);
+  assert.ok(warnings.some((text) => text.includes('its module left an uncaught exception behind: Error: no database')));
+});
+
 test('the processes of a cancelled call end, also one that blocks its thread', async () => {
   const [path, stop] = [join(directory, 'pid'), new AbortController()];
   const convert = async (file: string): Promise<void> => {

@@ -28,9 +28,9 @@ export const Frame = {
   OUTPUT: 9,
   /** As OUTPUT, of a call that has ended. */
   LATE_OUTPUT: 10,
-  /** An uncaught exception that a call which has ended left behind. */
+  /** An uncaught exception that is not the running call's: an earlier call or a module has left it behind. */
   LATE_ERROR: 11,
-  /** The worker ends the lease. No unanswered call is at fault. */
+  /** The worker ends the lease. No unanswered call has started. */
   BYE: 12,
   /** Progress of the running call; the body is the number as text, or empty if the function gave no number. */
   PROGRESS: 13,

@@ -77,6 +77,7 @@ export class Lease {
   private fetchDeadlineMs = -Infinity;
   /** Its worker may have a module that did not load. It takes only calls that wait already; later ones load again. */
   private hasFailed = false;
+  private hasLateError = false;
   private cancelledMs = Infinity;
   private isKilled = false;
   private readonly alarm: Alarm;
@@ -136,7 +137,8 @@ export class Lease {
     }
     if (type === Frame.FETCHING || type === Frame.FETCHED) return this.noteFetch(type === Frame.FETCHING, number);
     if (type === Frame.LATE_ERROR) {
-      return owner.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
+      this.hasLateError = true;
+      return owner.warn(`a function or its module left an uncaught exception behind: ${String(decodeValue(body))}`);
     }
     this.sinceMs = owner.clock.now();
     if (type === Frame.HELLO) {
@@ -145,7 +147,8 @@ export class Lease {
     else if (type === Frame.REST) this.keep(number);
     else if (type === Frame.BYE) {
       this.state = 'ending';
-      this.keep(0);
+      // An exception before the first answer may come from the head's module, and would then end each further lease.
+      this.keep(this.hasLateError && this.answers === 0 ? 1 : 0);
     } else if (head !== undefined) {
       this.batch.pop();
       this.answers++;
