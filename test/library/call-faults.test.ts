@@ -281,3 +281,19 @@ test('a pipeline to stdout ends, also after one that failed', async () => {
   }
   assert.deepEqual([results, size], [['written', 'Error: no input', 'written', 'written'], 12_000_000]);
 });
+
+test('a pipeline that waits for the output of an earlier call to drain keeps its own output', async () => {
+  const print = async (isFirst: boolean): Promise<void> => {
+    const { Readable, promises } = await import('node:stream');
+    if (!isFirst) return promises.pipeline(Readable.from(['mine']), process.stdout);
+
+    process.stdout.cork();
+    process.stdout.write(Buffer.alloc(100_000));
+    setTimeout(() => process.stdout.uncork(), 200);
+  };
+
+  const output = { stdout: '', stderr: '' };
+  await cluster.run(print, true, { onOutput: () => undefined });
+  await cluster.run(print, false, { onOutput: (stream, bytes) => void (output[stream] += String(bytes)) });
+  assert.equal(output.stdout, 'mine');
+});

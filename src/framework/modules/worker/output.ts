@@ -15,7 +15,12 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
     const write = Reflect.get(stream, 'write') as (...given: unknown[]) => boolean;
     const emit = Reflect.get(stream, 'emit') as (...given: unknown[]) => boolean;
     // After `drain`, a writer resumes in its own async context, so its output is attributed to the right call.
+    // A writer waits after a refused write, or without any if it finds the stream full of an earlier call's output.
     let emitDrain = emit;
+    const noteWait = (): void => void (emitDrain = AsyncResource.bind(emit, 'drain', stream));
+    const noteListener = (event: string | symbol): void => {
+      if (event === 'drain') noteWait();
+    };
     const emitTap = (...given: unknown[]): boolean => (given[0] === 'drain' ? emitDrain : emit).apply(stream, given);
     const tap = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
       const encoding = typeof rest[0] === 'string' ? (rest[0] as BufferEncoding) : 'utf8';
@@ -27,7 +32,7 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
         return true;
       }
       const hasRoom = write.call(stream, chunk, rest[0], done);
-      if (!hasRoom) emitDrain = AsyncResource.bind(emit, 'drain', stream);
+      if (!hasRoom) noteWait();
       return hasRoom;
     };
     const end = Reflect.get(stream, 'end') as (...given: unknown[]) => typeof stream;
@@ -44,7 +49,9 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
     stream.write = tap;
     stream.end = endTap;
     stream.emit = emitTap;
+    stream.on('newListener', noteListener);
     return (): void => {
+      stream.off('newListener', noteListener);
       // Other code may have replaced the taps in turn.
       if (stream.write === tap) stream.write = write;
       if (stream.end === endTap) stream.end = end;
