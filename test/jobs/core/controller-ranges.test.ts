@@ -158,13 +158,17 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
 
 test('an agent without ranges resends a status, and the master fails before the split is stored: no index repeats', () => {
   const play = new ArrayPlay();
+  let singles = 0;
   play.advance(100);
   for (const ms of [21, 161, 1, 111, 171]) {
     play.advance(ms);
+    const instances = [...(play.on.cluster.jobs?.state.byTask.values() ?? [])];
+    singles += instances.filter(({ task }) => task.isSplit && task.trailers === undefined).length;
     play.on.failOver();
   }
 
   play.finish();
+  assert.ok(singles > 0, 'no failover has met a range that ran as a single task: these times no longer reach the case');
   assert.deepEqual([play.on.job().succeeded, play.repeated()], [COUNT, []]);
 });
 
