@@ -432,27 +432,42 @@ test('a lost job does not list a kept volume of an index that it never had', () 
   assert.deepEqual(volumeIdsOf(on), own);
 });
 
-test('a lost job keeps the volume of its task, although a kept one has a later date', () => {
-  const on = twoAgents();
-  const restore = on.backUp();
-  settle(on, () => on.apply(OTHER));
-  on.cluster.jobs!.state.lastNumber += 3_600_000;
-  settle(on, () => on.apply(DB));
-  const [kept] = volumeIdsOf(on);
-  deleteJob(on, 'db');
+const HOUR_MS = 3_600_000;
 
-  on.cluster.jobs!.state.lastNumber = 0;
-  settle(on, () => on.apply(DB));
-  const [own, tasks] = [volumeIdsOf(on), on.tasks()];
-  assert.ok(launchMsIn(kept!) > launchMsIn(own[0]!));
+/** The kept volume is on a1. The job's own one is dated `ownAheadMs` ahead, and the restore comes `laterMs` after it. */
+const MISDATED = [
+  { when: 'on the same agent', agent: 1, ownAheadMs: 0, laterMs: 0 },
+  { when: 'on the same agent, and that date has passed', agent: 1, ownAheadMs: 0, laterMs: 2 * HOUR_MS },
+  { when: 'on another agent', agent: 2, ownAheadMs: 0, laterMs: 0 },
+  { when: 'on another agent, and both dates are ahead', agent: 2, ownAheadMs: HOUR_MS / 2, laterMs: 0 },
+] as const;
 
-  for (const step of [restore, () => on.apply(DB), () => on.failOver()]) {
-    settle(on, step);
-    assert.deepEqual([volumeIdsOf(on), on.tasks()], [own, tasks]);
-  }
-});
+for (const { when, agent, ownAheadMs, laterMs } of MISDATED) {
+  test(`a lost job keeps the volume of its task, although a kept one has a later date, ${when}`, () => {
+    const on = twoAgents();
+    const restore = on.backUp();
+    settle(on, () => on.apply(OTHER));
+    const { lastNumber } = on.cluster.jobs!.state;
+    on.cluster.jobs!.state.lastNumber = lastNumber + HOUR_MS;
+    settle(on, () => on.apply(onAgent(DB, 1)));
+    const [kept] = volumeIdsOf(on);
+    deleteJob(on, 'db');
 
-for (const aheadMs of [0, 3_600_000]) {
+    const spec = onAgent(DB, agent);
+    on.cluster.jobs!.state.lastNumber = lastNumber + ownAheadMs;
+    settle(on, () => on.apply(spec));
+    on.advance(laterMs);
+    const [own, tasks] = [volumeIdsOf(on), on.tasks()];
+    assert.ok(launchMsIn(kept!) > launchMsIn(own[0]!));
+
+    for (const step of [restore, () => on.apply(spec), () => on.failOver()]) {
+      settle(on, step);
+      assert.deepEqual([volumeIdsOf(on), on.tasks()], [own, tasks]);
+    }
+  });
+}
+
+for (const aheadMs of [0, HOUR_MS]) {
   test(`a stopped job returns to its latest volume (${aheadMs} ms ahead), not to one in use on a lost agent`, () => {
     const on = twoAgents();
     const restore = on.backUp();

@@ -19,14 +19,19 @@ function jobsSince({ evidence }: Findings, name: string, { id, index }: FoundVol
   return uses.filter((use) => launchMsIn(use.id) >= launchMsIn(id)).map(({ number }) => number);
 }
 
-/** A date after the restore is wrong. So such a volume does not displace one in use, unless that job has used both. */
-function isMisdatedStranger(findings: Findings, name: string, volume: FoundVolume, all: FoundVolume[]): boolean {
+/**
+ * A wrong clock can make the kept volume of a deleted job the latest. So an unused volume does not displace one in use
+ * on its own agent, where a job never makes a second. If it is dated after the restore, which is certainly wrong, it
+ * does not displace one on another agent either, unless that job has used both.
+ */
+function isStranger(findings: Findings, name: string, volume: FoundVolume, all: FoundVolume[]): boolean {
   const { mounted, restoredMs } = findings;
-  if (launchMsIn(volume.id) <= restoredMs || mounted.has(volume.id)) return false;
+  if (mounted.has(volume.id)) return false;
 
-  const inUse = all.filter(
-    ({ id, index }) => index === volume.index && mounted.has(id) && launchMsIn(id) <= restoredMs,
-  );
+  const inUse = all.filter(({ id, index }) => index === volume.index && mounted.has(id));
+  if (inUse.some(({ agent }) => agent.id === volume.agent.id)) return true;
+  if (launchMsIn(volume.id) <= restoredMs) return false;
+
   const users = jobsSince(findings, name, volume);
   return inUse.some(({ id }) => !users.includes(mounted.get(id)!));
 }
@@ -38,7 +43,7 @@ function isMisdatedStranger(findings: Findings, name: string, volume: FoundVolum
 export function likeliestVolumes(state: ControllerState, findings: Findings, job: Job): FoundVolume[] {
   const { name } = job.stored.spec;
   const found = foundVolumes(findings, name).filter((one) => one.role === roleOf(job) && mayAdopt(state, one));
-  const own = found.filter((one) => !isMisdatedStranger(findings, name, one, found));
+  const own = found.filter((one) => !isStranger(findings, name, one, found));
 
   own.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id));
   return [...new Map(own.map((one) => [one.index, one])).values()];
