@@ -87,7 +87,7 @@ export class Returns {
   }
 
   /**
-   * Releases whole rows in parts. As one batch, a million rows would take 80 MB more, and a tenth more time.
+   * Releases whole rows in parts. As one batch, a million rows would make the allocator 15 % larger.
    * REQUIRES: `openRows.hasAll` is true for them.
    */
   releaseOpen(rows: Rows, filters: Filters | null): void {
