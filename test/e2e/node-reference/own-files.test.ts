@@ -221,6 +221,28 @@ test('a thread of a call and a detached module get that warning, too', async () 
   assert.doesNotMatch((await project.mete('run', '-d', '--file', '.env', './detached.mjs')).stderr, /credentials/);
 });
 
+test('the warning of a thread precedes the result of a call or module that blocks until that thread is done', async () => {
+  project.write({
+    '.env': 'CURRENCY=EUR\n',
+    'wakes.cjs': `const { workerData: done } = require('worker_threads'); require('fs').existsSync('.env');
+      Atomics.store(done, 0, 1); Atomics.notify(done, 0);`,
+    'blocks.mjs': `import { Worker } from 'node:worker_threads';
+      export function work() {
+        const workerData = new Int32Array(new SharedArrayBuffer(4));
+        new Worker(new URL('./wakes.cjs', import.meta.url), { workerData });
+        Atomics.wait(workerData, 0, 0);
+      }`,
+    'blocking.mjs': moduleText('run: work,', "import { work } from './blocks.mjs';"),
+  });
+
+  const { stderr } = await program(
+    "await cluster.run((await import('./blocks.mjs')).work); return console.error('result') ?? 0;",
+  );
+  assert.match(stderr, /project\/\.env, [^]*^result$/m);
+
+  assert.match((await project.mete('run', './blocking.mjs')).stderr, /project\/\.env, [^]*--file/);
+});
+
 test('a linked package gets its private key only by the option files, which its error names', async () => {
   const reader =
     "require.resolve('./package.json'); exports.size = () => require('fs').statSync(__dirname + '/key').size;";

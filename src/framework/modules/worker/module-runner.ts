@@ -108,9 +108,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   const startMs = performance.now();
   const channel = await channelTo(piece);
   let input: number | undefined;
-  const endNotices = FILE_NOTICES.subscribe((one) =>
-    channel.send([RunnerFrame.FILE_NOTICE, 0, encodeValue(one, 'file')]),
-  );
+  const notices = FILE_NOTICES.subscribe((one) => channel.send([RunnerFrame.FILE_NOTICE, 0, encodeValue(one, 'file')]));
 
   try {
     const module = await loadModule(piece);
@@ -129,7 +127,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
     if (thrown instanceof MeteError) thrown.stack = thrown.message;
     throw thrown;
   } finally {
-    endNotices();
+    notices.end();
     await channel.flush();
   }
 }

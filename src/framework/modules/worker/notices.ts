@@ -1,6 +1,6 @@
 /** What hooks report to the thread of their call, from that thread or from one that it has started. */
 import { channel } from 'node:diagnostics_channel';
-import { BroadcastChannel } from 'node:worker_threads';
+import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 
 /** A use of a file that may give another result than on the client. */
 export type FileNotice =
@@ -13,6 +13,12 @@ export type FileNotice =
     }
   | { readonly kind: 'unsent-file'; readonly path: string; readonly fingerprint: string; readonly readMs: number }
   | { readonly kind: 'copied-folder' };
+
+interface Subscription {
+  /** Delivers the notices of other threads that the event loop has not delivered yet. */
+  flush(): void;
+  end(): void;
+}
 
 class Notices<T> {
   private readonly name: string;
@@ -31,18 +37,27 @@ class Notices<T> {
     ofOthers.close();
   }
 
-  /** The result ends the subscription. */
-  subscribe(listener: (notice: T) => void): () => void {
+  subscribe(listener: (notice: T) => void): Subscription {
     const receive = (notice: unknown): void => listener(notice as T);
     const ofThisThread = channel(this.name);
     const ofOthers = new BroadcastChannel(this.name);
     ofOthers.onmessage = (event: unknown): void => receive((event as { data: unknown }).data);
     ofThisThread.subscribe(receive);
 
-    return () => {
+    const flush = (): void => {
+      for (;;) {
+        // Node accepts a BroadcastChannel here, but its types do not.
+        const waiting = receiveMessageOnPort(ofOthers as unknown as MessagePort);
+        if (waiting === undefined) return;
+        receive(waiting.message);
+      }
+    };
+    const end = (): void => {
+      flush();
       ofOthers.close();
       ofThisThread.unsubscribe(receive);
     };
+    return { flush, end };
   }
 }
 

@@ -58,6 +58,9 @@ class LeaseWorker {
   private nextProgressMs = 0;
   private progressTimer: NodeJS.Timeout | undefined;
   private finish = (): void => undefined;
+  private readonly fileNotices = FILE_NOTICES.subscribe((one) =>
+    this.send([Frame.FILE_NOTICE, 0, encodeValue(one, 'file')]),
+  );
 
   constructor(
     private readonly socket: Socket,
@@ -81,16 +84,15 @@ class LeaseWorker {
     const endOutput = forwardOutput(socket, (index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
     });
-    const endFetchNotices = FETCH_NOTICES.subscribe((ms) =>
+    const fetchNotices = FETCH_NOTICES.subscribe((ms) =>
       this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]),
     );
-    const endFileNotices = FILE_NOTICES.subscribe((one) => this.send([Frame.FILE_NOTICE, 0, encodeValue(one, 'file')]));
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
     endOutput();
-    endFetchNotices();
-    endFileNotices();
+    fetchNotices.end();
+    this.fileNotices.end();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);
@@ -192,7 +194,10 @@ class LeaseWorker {
   }
 
   private answer([type, body]: Outcome, runMs: number, done: () => void): void {
+    // The client may exit as soon as it has the answer.
+    this.fileNotices.flush();
     this.sendProgress();
+
     this.totals.calls++;
     if (type !== Frame.RESULT) this.totals.failures++;
     this.send([type, Math.ceil(runMs * 1000), body], done);
