@@ -55,9 +55,16 @@ describe('disks', { skip: !canMount && 'it needs FUSE and a mount namespace', co
     hang(agent, shared);
     await mete('run -d --name before -- true');
     await mete('wait before');
-    // A query of an empty archive does not need the disk.
-    await mete('run -d --name archived -- true');
-    await mete('delete archived');
+
+    // A query needs the disk only for records whose write has ended. The next write begins after that.
+    const isWritten = (text, name) =>
+      spawnSync('grep', ['-rq', `--include=${name}`, '--exclude-dir=notes', text, shared]).status === 0;
+    for (const job of ['archived', 'follower']) {
+      await mete(`run -d --name ${job} -- true`);
+      await mete(`wait ${job}`);
+      await mete(`delete ${job}`);
+      await waitFor(`the records of ${job}`, () => isWritten(job, '*.jobs') && isWritten(job, '*.tasks'));
+    }
 
     const release = hang(master, shared);
     const body = JSON.stringify({ parts: [[`sha256:${'0'.repeat(64)}`, 1]] });
@@ -78,10 +85,9 @@ describe('disks', { skip: !canMount && 'it needs FUSE and a mount namespace', co
 
     release();
     await master.metric('mete_file_system_hung 0');
-    const isWritten = (text, name) => spawnSync('grep', ['-rq', `--include=${name}`, text, shared]).status === 0;
     await waitFor('the record of the job', () => isWritten('before', '*.jobs'));
     await waitFor('the record of the task', () => isWritten('during', '*.tasks'));
-    await waitFor('the audit entry', () => isWritten('REMOVE_JOB', 'audit-log'));
+    await waitFor('the audit entry', () => isWritten('before.*REMOVE_JOB', 'audit-log'));
 
     agent.child.kill('SIGTERM');
     await waitFor('the exit despite a hung call', () => agent.child.signalCode === 'SIGKILL');
