@@ -5,7 +5,7 @@
  */
 import { Resources } from '../../resources/resources.js';
 import type { AllocatorState } from '../state.js';
-import { isRow, OfferColumns, type Rows } from './offer-rows.js';
+import { OfferColumns, type Rows } from './offer-rows.js';
 
 export class OpenRows {
   offers = new OfferColumns(null);
@@ -31,14 +31,12 @@ export class OpenRows {
     return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
   }
 
-  /** Whether all these rows are open. They must ascend, which shows that none is listed twice. */
+  /** Whether all these rows are open. REQUIRES: they are rows of `offers`. */
   hasAll(offers: OfferColumns, rows: Rows): boolean {
     if (offers !== this.offers) return false;
 
-    for (let at = 0, last = -1, count = rows?.length ?? offers.count; at < count; at++) {
-      const row = rows === null ? at : rows[at];
-      if (!isRow(row, offers.count) || row <= last || !this.isOpen(row)) return false;
-      last = row;
+    for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
+      if (!this.isOpen(rows === null ? at : rows[at]!)) return false;
     }
     return true;
   }

@@ -45,13 +45,21 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
 /** Works like `recoverOffers`, for rows of a run. */
 export function recoverRows(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
-  if (returns.openRows.hasAll(offers, rows)) returns.releaseOpen(rows, filters);
-  else recoverEachRow(returns, offers, rows, filters);
+  const areDistinct = rows === null || returns.returnedRows.areDistinct(offers, rows);
+  if (areDistinct && returns.openRows.hasAll(offers, rows)) returns.releaseOpen(rows, filters);
+  else recoverEachRow(returns, offers, rows, areDistinct, filters);
+
   returns.returnedRows.add(offers, rows);
 }
 
-function recoverEachRow(returns: Returns, offers: OfferColumns, rows: Rows, filters: Filters | null): void {
-  const listed = rows === null || isAscending(rows) ? null : new Set<number>();
+function recoverEachRow(
+  returns: Returns,
+  offers: OfferColumns,
+  rows: Rows,
+  areDistinct: boolean,
+  filters: Filters | null,
+): void {
+  const listed = areDistinct ? null : new Set<number>();
   const addAll = (): void => {
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
       const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
@@ -63,11 +71,6 @@ function recoverEachRow(returns: Returns, offers: OfferColumns, rows: Rows, filt
     }
   };
   runBatch(returns, filters, addAll, ({ position }) => rowNotHeld(offers, position));
-}
-
-function isAscending(rows: ArrayLike<number>): boolean {
-  for (let at = 1; at < rows.length; at++) if (!(rows[at]! > rows[at - 1]!)) return false;
-  return true;
 }
 
 /** For a row that is returned twice: throws, unless it is skipped because its agent or framework is gone. */

@@ -3,7 +3,7 @@
  * by then, such as a running task.
  */
 import { MeteError } from '../../base/errors.js';
-import type { OfferColumns, Rows } from './offer-rows.js';
+import { isRow, type OfferColumns, type Rows } from './offer-rows.js';
 import { RowMarks } from './row-marks.js';
 
 export class ReturnedRows {
@@ -12,6 +12,8 @@ export class ReturnedRows {
   private origin: { readonly rows: ReturnedRows; readonly forks: number } | null = null;
   /** The marks on tables of other allocators. Those on its own are in the table, which is cheaper. */
   private readonly foreign = new WeakMap<OfferColumns, RowMarks>();
+  /** 1 for each row that `areDistinct` has passed; all 0 between its calls. A Set would double the cost of a return. */
+  private listed = new Uint8Array(0);
 
   /** Makes this the record of a fork. It includes what `rows` has taken back so far, but nothing later. */
   inherit(rows: ReturnedRows): void {
@@ -32,6 +34,22 @@ export class ReturnedRows {
       if (offers.marks?.owner === origin.rows) break;
     }
     return false;
+  }
+
+  /** Whether a list has only rows of the table, and each once. */
+  areDistinct({ count }: OfferColumns, rows: ArrayLike<number>): boolean {
+    if (this.listed.length < count) this.listed = new Uint8Array(2 * count);
+
+    const { listed } = this;
+    let passed = 0;
+    for (; passed < rows.length; passed++) {
+      const row = rows[passed];
+      if (!isRow(row, count) || listed[row] === 1) break;
+      listed[row] = 1;
+    }
+
+    for (let at = 0; at < passed; at++) listed[rows[at]!] = 0;
+    return passed === rows.length;
   }
 
   /** REQUIRES: the call that returns these rows has succeeded. */

@@ -88,7 +88,7 @@ export class Returns {
 
   /**
    * Releases whole rows in parts. As one batch, a million rows would make the allocator 15 % larger.
-   * REQUIRES: `openRows.hasAll` is true for them.
+   * REQUIRES: they are distinct, and `openRows.hasAll` is true for them.
    */
   releaseOpen(rows: Rows, filters: Filters | null): void {
     const { agents, clientNumbers, values, count } = this.openRows.offers;
