@@ -221,7 +221,7 @@ test('a thread of a call and a detached module get that warning, too', async () 
   assert.doesNotMatch((await project.mete('run', '-d', '--file', '.env', './detached.mjs')).stderr, /credentials/);
 });
 
-test('the warning of a thread precedes the result of a call or module that blocks until that thread is done', async () => {
+test('a call or module that blocks for a thread gets that warning, also if the thread has its own variables', async () => {
   project.write({
     '.env': 'CURRENCY=EUR\n',
     'wakes.cjs': `const { workerData: done } = require('worker_threads'); require('fs').existsSync('.env');
@@ -229,10 +229,15 @@ test('the warning of a thread precedes the result of a call or module that block
     'blocks.mjs': `import { Worker } from 'node:worker_threads';
       export function work() {
         const workerData = new Int32Array(new SharedArrayBuffer(4));
-        new Worker(new URL('./wakes.cjs', import.meta.url), { workerData });
+        new Worker(new URL('./wakes.cjs', import.meta.url), { workerData, env: {} });
         Atomics.wait(workerData, 0, 0);
       }`,
     'blocking.mjs': moduleText('run: work,', "import { work } from './blocks.mjs';"),
+    'exiting.mjs': moduleText('run: () => (work(), process.exit(1)),', "import { work } from './blocks.mjs';"),
+    'crashing.mjs': moduleText(
+      "run: () => new Promise(() => setTimeout(() => (work(), JSON.parse('')))),",
+      "import { work } from './blocks.mjs';",
+    ),
   });
 
   const { stderr } = await program(
@@ -240,7 +245,10 @@ test('the warning of a thread precedes the result of a call or module that block
   );
   assert.match(stderr, /project\/\.env, [^]*^result$/m);
 
-  assert.match((await project.mete('run', './blocking.mjs')).stderr, /project\/\.env, [^]*--file/);
+  for (const module of ['./blocking.mjs', './exiting.mjs', './crashing.mjs']) {
+    const ended = await project.mete('run', '--max-attempts', '1', module);
+    assert.match(ended.stderr, /project\/\.env, [^]*--file/, module);
+  }
 });
 
 test('a linked package gets its private key only by the option files, which its error names', async () => {

@@ -109,6 +109,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   const channel = await channelTo(piece);
   let input: number | undefined;
   const notices = FILE_NOTICES.subscribe((one) => channel.send([RunnerFrame.FILE_NOTICE, 0, encodeValue(one, 'file')]));
+  process.on('exit', notices.flush);
 
   try {
     const module = await loadModule(piece);
@@ -127,6 +128,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
     if (thrown instanceof MeteError) thrown.stack = thrown.message;
     throw thrown;
   } finally {
+    process.off('exit', notices.flush);
     notices.end();
     await channel.flush();
   }

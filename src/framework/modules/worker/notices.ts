@@ -1,6 +1,12 @@
 /** What hooks report to the thread of their call, from that thread or from one that it has started. */
 import { channel } from 'node:diagnostics_channel';
-import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import {
+  BroadcastChannel,
+  getEnvironmentData,
+  type MessagePort,
+  receiveMessageOnPort,
+  setEnvironmentData,
+} from 'node:worker_threads';
 
 /** A use of a file that may give another result than on the client. */
 export type FileNotice =
@@ -14,18 +20,21 @@ export type FileNotice =
   | { readonly kind: 'unsent-file'; readonly path: string; readonly fingerprint: string; readonly readMs: number }
   | { readonly kind: 'copied-folder' };
 
+/** The executor names the thread of a call in this variable. Threads with variables of their own inherit it as data. */
+const THREAD = 'METE_THREAD';
+const CALL_THREAD = process.env[THREAD] ?? (getEnvironmentData(THREAD) as string | undefined) ?? '';
+
 interface Subscription {
   /** Delivers the notices of other threads that the event loop has not delivered yet. */
-  flush(): void;
-  end(): void;
+  readonly flush: () => void;
+  readonly end: () => void;
 }
 
 class Notices<T> {
   private readonly name: string;
 
   constructor(subject: string) {
-    // The thread of a call has this variable from its executor, and the threads that it starts inherit it.
-    this.name = `mete.${subject}.${process.env['METE_THREAD'] ?? ''}`;
+    this.name = `mete.${subject}.${CALL_THREAD}`;
   }
 
   post(notice: T): void {
@@ -38,6 +47,8 @@ class Notices<T> {
   }
 
   subscribe(listener: (notice: T) => void): Subscription {
+    setEnvironmentData(THREAD, CALL_THREAD);
+
     const receive = (notice: unknown): void => listener(notice as T);
     const ofThisThread = channel(this.name);
     const ofOthers = new BroadcastChannel(this.name);
