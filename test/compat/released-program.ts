@@ -25,6 +25,7 @@ export const RELEASES = [
   '3f7dd5c2',
   '400325b5',
   '3b598ac1',
+  'cb8e0991',
 ];
 
 const PROGRAM = `#!/usr/bin/env node

@@ -24,8 +24,8 @@ import { postgresPrograms } from './postgres.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
-/** 0.6.0 */
-const FORMER_RELEASE = '3b598ac1';
+/** 0.7.0 */
+const FORMER_RELEASE = 'cb8e0991';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
