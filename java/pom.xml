@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>mete</groupId>
   <artifactId>mete-mesos</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>Mesos' Java drivers over HTTP</name>
   <licenses>
     <license>

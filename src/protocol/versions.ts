@@ -10,7 +10,7 @@ import { FIRST_VERSION, LIMITS } from './schema/schema.js';
 import { type Field, MAP_ENTRIES, type Node } from './schema/shape.js';
 
 /** The current version: the last released one, plus 1 after the first change since that release. */
-export const PROTOCOL_VERSION = 10;
+export const PROTOCOL_VERSION = 11;
 
 /** Limits of a version. When a limit in schema.ts changes, add the released value to `FORMER_LIMITS`. */
 export interface VersionLimits {
