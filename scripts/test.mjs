@@ -83,6 +83,9 @@ if (isQuick) options.unshift(...QUICK_V8_FLAGS);
 const concurrency = availableParallelism() + (isQuick ? 2 : 1);
 if (!given('--test-concurrency')) options.unshift(`--test-concurrency=${concurrency}`);
 
+// A daemon that a test starts without a work directory must not write to the default one of this user.
+process.env['XDG_STATE_HOME'] = join(ROOT, TREE, 'state');
+
 try {
   await translateTests(TREE);
   const groups = writeGroups(TREE, files);

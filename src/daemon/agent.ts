@@ -8,7 +8,7 @@ import { stackText } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
-import type { AgentConfiguration } from './settings/agent-settings.js';
+import type { AgentConfiguration, PlacedAgentConfiguration } from './settings/agent-settings.js';
 import type { Controller } from '../containers/cgroups/cgroup-mounts.js';
 import type { CgroupsOptions } from '../containers/cgroups/cgroups.js';
 import { printHostPort } from './settings/cluster-types.js';
@@ -43,7 +43,6 @@ import { Opened } from './opened.js';
 import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
-import { workDirOf } from './work-dir.js';
 
 /** Watches the master of an agent. */
 async function masterOf(config: AgentConfiguration, log: Logger['log'], tls: TlsIdentity | null): Promise<MasterWatch> {
@@ -168,7 +167,7 @@ export interface AgentPlace extends Host {
 }
 
 /** Tasks of other users can read its files only if the umask of the process allows it. */
-export function startAgentProcess(config: AgentConfiguration, place: AgentPlace): Promise<Daemon> {
+export function startAgentProcess(config: PlacedAgentConfiguration, place: AgentPlace): Promise<Daemon> {
   checkAgentPlatform();
   const opened = new Opened();
   return opened.orClose(() => startIn(opened, config, place));
@@ -176,7 +175,7 @@ export function startAgentProcess(config: AgentConfiguration, place: AgentPlace)
 
 async function startIn(
   opened: Opened,
-  config: AgentConfiguration,
+  config: PlacedAgentConfiguration,
   { self, logger, environment, stop, handlesSignals, source }: AgentPlace,
 ): Promise<Daemon> {
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
@@ -191,7 +190,7 @@ async function startIn(
   for (const text of warningsFor(config)) warn(text);
   let fail: (why: string) => void = () => undefined;
   const failed = new Promise<string>((done) => (fail = done));
-  const workDir = resolve(workDirOf(config));
+  const workDir = resolve(config.workDir);
   const images = await openAgentImages(config, log);
   opened.add(() => images?.close());
   const containerizers = await openContainerizers(config, { workDir, images, log });

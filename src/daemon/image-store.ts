@@ -2,15 +2,14 @@
 import { join, resolve } from 'node:path';
 import { startInterval } from '../base/long-timer.js';
 import { diskSpace } from '../platform/system/disk-space.js';
-import type { AgentConfiguration } from './settings/agent-settings.js';
+import type { PlacedAgentConfiguration } from './settings/agent-settings.js';
 import { canSwitchUser } from '../containers/launch/users.js';
 import { type ManagedImageStore, openImageStore } from '../containers/images/store/image-store.js';
 import type { ImageRequest, PreparedImage, PullProgress } from '../containers/images/images.js';
 import type { Logger } from '../platform/telemetry/logger.js';
-import { workDirOf } from './work-dir.js';
 
 export type ImageConfiguration = Pick<
-  AgentConfiguration,
+  PlacedAgentConfiguration,
   'workDir' | 'dockerStoreDir' | 'dockerRegistry' | 'dockerConfig' | 'insecureRegistries'
 >;
 
@@ -18,7 +17,7 @@ export type ImageConfiguration = Pick<
 export function openImages(config: ImageConfiguration): Promise<ManagedImageStore> {
   const { dockerStoreDir, dockerRegistry, dockerConfig, insecureRegistries } = config;
   return openImageStore({
-    root: resolve(dockerStoreDir ?? join(workDirOf(config), 'images')),
+    root: resolve(dockerStoreDir ?? join(config.workDir, 'images')),
     defaultRegistry: dockerRegistry,
     dockerConfig,
     insecureRegistries,
@@ -28,9 +27,9 @@ export function openImages(config: ImageConfiguration): Promise<ManagedImageStor
 /** Removes unused images but the excluded ones, if the disk has less space than configured. Never rejects. */
 type Collect = (excluded: readonly string[]) => Promise<void>;
 
-function collectorOf(store: ManagedImageStore, config: AgentConfiguration, log: Logger['log']): Collect {
+function collectorOf(store: ManagedImageStore, config: PlacedAgentConfiguration, log: Logger['log']): Collect {
   const { imageGcConfig, dockerStoreDir } = config;
-  const folder = dockerStoreDir ?? workDirOf(config);
+  const folder = dockerStoreDir ?? config.workDir;
   return async (excluded) => {
     if (imageGcConfig === undefined) return;
     const { headroom } = imageGcConfig;
@@ -71,7 +70,7 @@ async function prepareAndLog(
  * unpack layers, because it is not root.
  */
 export async function openAgentImages(
-  config: AgentConfiguration,
+  config: PlacedAgentConfiguration,
   log: Logger['log'],
 ): Promise<ManagedImageStore | null> {
   if (process.platform !== 'linux' || !canSwitchUser()) return null;

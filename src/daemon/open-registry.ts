@@ -16,6 +16,11 @@ type Settings = Pick<
   'registry' | 'registryFetchTimeoutMs' | 'registryStoreTimeoutMs' | 'workDir' | 'zk'
 >;
 
+/** Whether `mete master` keeps its registry in a work directory, and so has a default one. */
+export function needsWorkDir({ registry, zk }: Pick<Settings, 'registry' | 'zk'>): boolean {
+  return zk === undefined && (registry === undefined || registry === 'lmdb' || registry === 'replicated_log');
+}
+
 /** The storage type. Throws MeteError (INVALID_ARGUMENT) for contradictory settings. */
 export function registryOf({ registry, workDir, zk }: Pick<Settings, 'registry' | 'workDir' | 'zk'>): Registry {
   const ofEnsemble = zk === undefined ? null : zk.scheme === 'zk' ? 'zookeeper' : 'etcd';
@@ -48,9 +53,6 @@ export function registrarOpener(
   log: Logger['log'],
 ): NonNullable<MasterOptions['openRegistrar']> {
   const kind = registryOf(config);
-  if (kind === 'memory' && config.registry === undefined) {
-    log('warn', 'the registry is kept in memory and lost at exit; set --work-dir to persist it');
-  }
   return async (leader, onFailure, onWritten) => {
     const backend = await backendOf(kind, config, opened, log);
     log('info', 'reading the registry', { place: backend.location });

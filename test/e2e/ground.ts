@@ -71,7 +71,13 @@ function environmentOf(directory: string, more: Readonly<Record<string, string>>
   const own = Object.entries(process.env).filter(
     (entry): entry is [string, string] => entry[1] !== undefined && !/^(METE_(?!ADDON)|NODE_)/.test(entry[0]),
   );
-  return { ...Object.fromEntries(own), TMPDIR: directory, XDG_CONFIG_HOME: directory, ...more };
+  return {
+    ...Object.fromEntries(own),
+    TMPDIR: directory,
+    XDG_CONFIG_HOME: directory,
+    XDG_STATE_HOME: directory,
+    ...more,
+  };
 }
 
 /** `npm run test:portable` hides /proc from mete, and mounts it elsewhere for the tests. */
@@ -156,7 +162,9 @@ export async function openGround(): Promise<Ground> {
   const clientEnvironment: Record<string, string> = {};
   const start: Ground['start'] = (args, options = {}) => {
     const isService = args[0] === 'master' || args[0] === 'agent';
-    const env = { ...(isService ? {} : clientEnvironment), ...options.env };
+    // Daemons on port 0 would share their default work directory.
+    const state = { XDG_STATE_HOME: join(directory, `state-${started.length}`) };
+    const env = { ...(isService ? state : clientEnvironment), ...options.env };
     const running = launch(directory, args, { ...options, env });
     started.push(running);
     // A program that starts the agent may not pass SIGUSR1 on.

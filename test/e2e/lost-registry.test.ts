@@ -1,4 +1,4 @@
-/** A master whose registry is new keeps the services of its agents. One without a work directory starts clean. */
+/** A master whose registry is new keeps the services of its agents. One in memory starts clean. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
@@ -27,7 +27,7 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
   t.after(() => ground.close());
 
   const workDir = join(ground.directory, 'master');
-  const masterFlags = hasWorkDir ? ['--work-dir', workDir, ...flagsOfMaster] : [];
+  const masterFlags = hasWorkDir ? ['--work-dir', workDir, ...flagsOfMaster] : ['--registry', 'memory'];
   const resources = 'cpus:2;mem:1024;disk:100;ports:[31000-31009]';
   const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources, masterFlags });
   const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
@@ -166,7 +166,7 @@ test('the task of a job that was deleted before the backup ends when its agent r
   assert.doesNotMatch(await mete('jobs'), /^web\t/m);
 });
 
-test('the jobs of a master without a work directory end with it', async (t) => {
+test('the jobs of a registry in memory end with its master', async (t) => {
   const { cluster, runs, loseRegistry } = await startShop(t, false);
 
   await loseRegistry();

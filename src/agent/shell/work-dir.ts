@@ -3,7 +3,7 @@
  * that is first in their PATH, and a cache of job code.
  */
 import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { orElse } from '../../base/or-else.js';
@@ -11,7 +11,7 @@ import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
 import { isDiskFull } from '../../platform/system/disk-space.js';
-import { readOrEmpty } from '../../platform/system/files.js';
+import { makeOpenDirectory, readOrEmpty } from '../../platform/system/files.js';
 import { keepLeastReserve, useReserve } from './disk-reserve.js';
 import { plugNPlayOptions } from './plug-n-play.js';
 
@@ -103,13 +103,6 @@ export function codeDirectoryOf({ codeDirectory }: WorkDir, user: User | null): 
   makeDirectory(directory, 0o700);
   if (user !== null) chownSync(directory, user.uid, user.gid);
   return directory;
-}
-
-/** Creates a directory with its missing parents so that all users can traverse them, whatever the umask. */
-function makeOpenDirectory(path: string): void {
-  const first = mkdirSync(path, { recursive: true });
-  if (first === undefined) return;
-  for (let made = path; made.length >= first.length; made = dirname(made)) chmodSync(made, 0o755);
 }
 
 /** Creates and validates the work directory. Throws MeteError INVALID_ARGUMENT with the reason. */

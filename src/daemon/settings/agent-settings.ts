@@ -221,7 +221,11 @@ export const AGENT_SETTINGS = {
   ...LISTEN_SETTINGS,
   port: portSetting(5051),
   ...REGISTRATION,
-  workDir: optional(PATH, 'directory for sandboxes and checkpoints', 'work_dir'),
+  workDir: optional(
+    PATH,
+    'directory for sandboxes, volumes and checkpoints; default: below /var/lib/mete (root) or ~/.local/state/mete',
+    'work_dir',
+  ),
   runtimeDir: optional(
     PATH,
     'directory for state that must not survive a reboot; default: /var/run/mete, or a temporary directory if that is ' +
@@ -242,3 +246,6 @@ export const AGENT_SETTINGS = {
 };
 
 export type AgentConfiguration = Config<typeof AGENT_SETTINGS>;
+
+/** The configuration of an agent that has chosen its work directory. */
+export type PlacedAgentConfiguration = AgentConfiguration & { readonly workDir: string };

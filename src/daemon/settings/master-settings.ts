@@ -277,7 +277,7 @@ export const MASTER_SETTINGS = {
   port: portSetting(5050),
   workDir: optional(
     PATH,
-    'directory for the registry, the history and files of jobs, which then survive a restart',
+    'directory for the registry, the history and files of jobs; default: below /var/lib/mete (root) or ~/.local/state/mete',
     'work_dir',
   ),
   ...JOBS,

@@ -10,7 +10,7 @@ export const REGISTRIES = ['memory', 'lmdb', 'zookeeper', 'etcd', 'in_memory', '
 export const REGISTRY_SETTINGS = {
   registry: optional(
     oneOf(REGISTRIES),
-    'storage of the registry; default: the servers of --zk, else lmdb in --work-dir, else memory',
+    'storage of the registry; default: the servers of --zk, else lmdb in --work-dir',
     'registry',
   ),
   registryFetchTimeoutMs: setting(

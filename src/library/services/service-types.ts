@@ -22,7 +22,10 @@ export interface MasterListeners extends ServiceOptions {
   readonly onEvent?: (event: ClusterEvent) => void;
 }
 
-/** The settings of `mete master` (docs/reference/configuration.md). Defaults differ in `ip`: 127.0.0.1. */
+/**
+ * The settings of `mete master` (docs/reference/configuration.md). Defaults differ: `ip` is 127.0.0.1, and without
+ * `workDir` the cluster is temporary.
+ */
 export type StartMasterOptions = MasterListeners & GivenSettings<typeof MASTER_SETTINGS>;
 
 /**

@@ -1,5 +1,17 @@
-/** Reads files that may be absent, or vanish at any time, such as those of /proc and of cgroups. */
-import { accessSync, closeSync, constants, fstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+/** Small file operations. Most read files that may be absent, or vanish at any time, such as those of /proc. */
+import {
+  accessSync,
+  chmodSync,
+  closeSync,
+  constants,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
 import { isMissing } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 
@@ -21,6 +33,13 @@ export function readIfPresent(path: string): string | null {
     if (isMissing(error)) return null;
     throw error;
   }
+}
+
+/** Creates a directory with its missing parents so that all users can traverse them, whatever the umask. */
+export function makeOpenDirectory(path: string): void {
+  const first = mkdirSync(path, { recursive: true });
+  if (first === undefined) return;
+  for (let made = path; made.length >= first.length; made = dirname(made)) chmodSync(made, 0o755);
 }
 
 /** Reads `length` bytes from a position of an open file; fewer only at its end. */

@@ -10,7 +10,9 @@ import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { canSwitchUser } from '../../../src/containers/launch/users.js';
 
 async function explain(flags: Readonly<Record<string, unknown>>): Promise<string> {
-  return (await explainIsolation(loadConfig(AGENT_SETTINGS, flags, {}, undefined))).join('\n');
+  return (await explainIsolation(loadConfig(AGENT_SETTINGS, { workDir: '/srv/agent', ...flags }, {}, undefined))).join(
+    '\n',
+  );
 }
 
 test('tells which limits an agent enforces, and where sandboxes are', async () => {

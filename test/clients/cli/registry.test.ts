@@ -6,12 +6,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { runCli } from '../../../src/clients/cli/program.js';
 import { backupOf, writeBackup } from '../../../src/clients/cli/registry/backup.js';
+import { defaultWorkDir } from '../../../src/daemon/work-dir.js';
 import { startMaintenance, setSchedule } from '../../../src/protocol/messages/maintenance.js';
 import { REGISTRY_FORM } from '../../../src/protocol/stored/registry-form.js';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { lmdbPlaces, openLmdbBackend } from '../../../src/platform/storage/lmdb-backend.js';
 import { NO_ZOOKEEPER, startZooKeeper } from '../../platform/ha/zookeeper-servers.js';
 import { admit, registrarOn } from '../../platform/storage/conformance.js';
+import { meteIn } from './run-mete.js';
 
 interface Ran {
   readonly code: number;
@@ -169,7 +171,6 @@ test('rejects invalid backups and missing registries with a hint', async () => {
     const absent = await mete('registry', 'restore', join(directory, 'absent'), '--work-dir', directory);
     assert.match(absent.err, /NOT_FOUND/);
     assert.match((await mete('registry', 'show', '--work-dir', directory)).err, /NOT_FOUND.*no registry found/);
-    assert.match((await mete('registry', 'show')).err, /--config FILE, --work-dir DIRECTORY and --zk/);
     assert.equal(readFileSync(file, 'utf8').length > 0, true);
     assert.deepEqual(readdirSync(directory), ['file'], 'nothing was made by looking');
   });
@@ -197,9 +198,7 @@ test('moves a registry from a work directory to ZooKeeper', ON_ZOOKEEPER, async 
   }
 });
 
-test('a missing or ambiguous location names the flags', async () => {
-  const none = await mete('registry', 'backup', 'x');
-  assert.match(none.err, /^mete: INVALID_ARGUMENT: --work-dir: it is missing; .*--zk/);
+test('an ambiguous location names the flags', async () => {
   const both = await mete('registry', 'show', '--work-dir', 'x', '--zk', 'file:///x');
   assert.match(both.err, /--work-dir "x": --zk is set, too/);
 });
@@ -211,7 +210,11 @@ test('[B17] --config finds the registry by the settings of a master', () =>
 
     writeFileSync(config, JSON.stringify({ work_dir: join(directory, 'work') }));
     assert.equal((await contents('--config', config)).agents.length, 2);
+  }));
 
-    writeFileSync(config, '{}');
-    assert.match((await mete('registry', 'show', '--config', config)).err, /neither zk nor work_dir/);
+test('without a location, the registry is that of a master with default settings', () =>
+  inDirectory(async (directory) => {
+    const environment = { XDG_STATE_HOME: directory };
+    await fill(defaultWorkDir('master', 5050, environment), 'S0');
+    assert.match((await meteIn({ environment }, 'registry', 'show', '--json')).out, /S0/);
   }));

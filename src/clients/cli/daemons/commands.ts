@@ -7,6 +7,7 @@ import type { Fields } from '../../../base/fields.js';
 import { AGENT_SETTINGS } from '../../../daemon/settings/agent-settings.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { UP_SETTINGS } from '../../../daemon/settings/up-settings.js';
+import { type DaemonKind, defaultWorkDir, openDefaultWorkDir } from '../../../daemon/work-dir.js';
 import { createLogger, type Logger } from '../../../platform/telemetry/logger.js';
 import { engineOf } from '../engine-flags.js';
 import { addAgentVerbs } from '../operators/agent-commands.js';
@@ -25,10 +26,22 @@ function serveAndAnnounce(name: string, daemon: Daemon, logger: Logger, context:
   return serve(daemon, announce, (line) => logger.log('info', line));
 }
 
+function withWorkDir<C extends { readonly workDir: string | undefined; readonly port: number }>(
+  kind: DaemonKind,
+  config: C,
+  logger: Logger,
+  { environment }: CommandContext,
+): C & { readonly workDir: string } {
+  const warn = (text: string): void => logger.log('warn', text);
+  return { ...config, workDir: config.workDir ?? openDefaultWorkDir(kind, config.port, environment, warn) };
+}
+
 async function runMaster(flags: Fields, context: CommandContext): Promise<number> {
-  const config = configOf(MASTER_SETTINGS, flags, context);
-  const logger = createLogger('master', config);
+  const given = configOf(MASTER_SETTINGS, flags, context);
+  const logger = createLogger('master', given);
   const { startMasterProcess } = await import('../../../daemon/master.js');
+  const { needsWorkDir } = await import('../../../daemon/open-registry.js');
+  const config = needsWorkDir(given) ? withWorkDir('master', given, logger, context) : given;
   const daemon = await reloadingOnHangup(() =>
     startMasterProcess(config, engineOf(config.engine, context), {
       logger,
@@ -49,7 +62,8 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
   const config = configOf(AGENT_SETTINGS, given, context);
   if (explains === true) {
     const { explainIsolation } = await import('./explain-isolation.js');
-    for (const line of await explainIsolation(config)) context.out(line);
+    const workDir = config.workDir ?? defaultWorkDir('agent', config.port, context.environment);
+    for (const line of await explainIsolation({ ...config, workDir })) context.out(line);
     return 0;
   }
   const logger = createLogger('agent', config);
@@ -57,8 +71,9 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
   const stop = endTasks === true ? 'end' : 'leave';
   process.umask(READABLE);
   const source = sourceOf(AGENT_SETTINGS, given, context);
+  const placed = withWorkDir('agent', config, logger, context);
   const daemon = await reloadingOnHangup(() =>
-    startAgentProcess(config, { ...context, logger, source, stop: () => stop, handlesSignals: true }),
+    startAgentProcess(placed, { ...context, logger, source, stop: () => stop, handlesSignals: true }),
   );
   return serveAndAnnounce('agent', daemon, logger, context);
 }

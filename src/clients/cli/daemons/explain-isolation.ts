@@ -1,14 +1,13 @@
 /** `mete agent --explain-isolation`: what a task may do on this agent, from its settings and the machine. */
 import { readFileSync, statSync } from 'node:fs';
 import { hasProc } from '../../../platform/system/system.js';
-import type { AgentConfiguration } from '../../../daemon/settings/agent-settings.js';
+import type { AgentConfiguration, PlacedAgentConfiguration } from '../../../daemon/settings/agent-settings.js';
 import { findController } from '../../../containers/cgroups/cgroup-mounts.js';
 import { readMountInfo } from '../../../containers/processes/mounts.js';
 import { mayAccess, obstacleTo } from '../../../containers/launch/start-failure.js';
 import { canSwitchUser, currentUser, findUser, type User } from '../../../containers/launch/users.js';
 import { TASK_UIDS } from '../../../daemon/settings/task-users.js';
 import { runtimeOf } from '../../../daemon/containerizers.js';
-import { workDirOf } from '../../../daemon/work-dir.js';
 
 type Fact = readonly [topic: string, text: string];
 
@@ -42,8 +41,8 @@ function userFacts({ switchUser, taskUsers }: AgentConfiguration, user: User | n
   return [own, ['', `${shared}; to prevent it: --task-users ${TASK_UIDS}`]];
 }
 
-function fileFacts(config: AgentConfiguration, user: User | null, isRoot: boolean): Fact[] {
-  const sandbox = `its sandbox is below ${workDirOf(config)}/slaves`;
+function fileFacts(config: PlacedAgentConfiguration, user: User | null, isRoot: boolean): Fact[] {
+  const sandbox = `its sandbox is below ${config.workDir}/slaves`;
   if (isRoot) return [['files', `can read and write every file of this machine; ${sandbox}`]];
   const own: Fact = ['files', `can read and write what its user can; ${sandbox}`];
   const open = Object.entries(SECRET_FILES).flatMap(([flag, name]): Fact[] => {
@@ -107,7 +106,7 @@ async function imageFact(config: AgentConfiguration): Promise<Fact> {
 }
 
 /** One line per fact. Rejects with MeteError INVALID_ARGUMENT for an unknown user. */
-export async function explainIsolation(config: AgentConfiguration): Promise<string[]> {
+export async function explainIsolation(config: PlacedAgentConfiguration): Promise<string[]> {
   const user = usualUser(config);
   const isRoot = user === null ? canSwitchUser() : user.uid === 0;
   const facts: Fact[] = [

@@ -88,7 +88,7 @@ const MASTER: Overview = {
   'Address and state': [
     ['--ip ADDRESS', 'address to listen on; default: all'],
     ['--port PORT', 'for agents, clients and the web UI; default: 5050'],
-    ['--work-dir PATH', 'keep jobs and history here, across restarts'],
+    ['--work-dir PATH', 'keep jobs and history here, not in the default directory'],
     ['--zk URL', 'elect a leader with ZooKeeper or etcd'],
   ],
   'Security (without it, anyone who reaches the port can run commands)': [

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { AGENT_SETTINGS } from '../../../daemon/settings/agent-settings.js';
 import { IMAGE_STORE_SETTINGS } from '../../../daemon/settings/image-settings.js';
 import { type Config, optional } from '../../../platform/settings/setting.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
@@ -13,6 +14,7 @@ import { type CommandContext, ExitCode } from '../context.js';
 import { createLiveDisplay } from '../live-display.js';
 import { withOutput } from '../output-format.js';
 import { openImages } from '../../../daemon/image-store.js';
+import { defaultWorkDir } from '../../../daemon/work-dir.js';
 import { configOf, withSettings } from '../settings-flags.js';
 import { printTable } from '../table.js';
 
@@ -38,7 +40,9 @@ async function withStore<T>(
   use: (store: ManagedImageStore) => Promise<T>,
 ): Promise<T> {
   const { json: _json, output: _output, ...settings } = flags;
-  const store = await openImages(withDockerLogin(configOf(SETTINGS, settings, context), context));
+  const config = withDockerLogin(configOf(SETTINGS, settings, context), context);
+  const workDir = config.workDir ?? defaultWorkDir('agent', AGENT_SETTINGS.port.default, context.environment);
+  const store = await openImages({ ...config, workDir });
   try {
     return await use(store);
   } finally {

@@ -15,6 +15,7 @@ import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
 import { type Config, loadConfig } from '../../../daemon/settings/config.js';
 import { historyDirOf, MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import { defaultWorkDir } from '../../../daemon/work-dir.js';
 import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
@@ -51,6 +52,8 @@ const STORE_FLAG = [
 /** The storage of a registry. */
 interface RegistryLocation {
   readonly name: string;
+  /** Absent on election servers. */
+  readonly workDir?: string;
   /** The file store, unless `--store` names one. */
   readonly defaultStore?: string;
   /** Reads it without a lock. */
@@ -69,14 +72,19 @@ function locationOf(flags: Flags, environment: CommandContext['environment']): R
   const { workDir, zk, tlsCa, tlsCert, tlsKey, tlsVerify } = flags;
   const directory = workDir ?? (zk === undefined ? environment['METE_WORK_DIR'] : undefined);
   const servers = zk ?? (workDir === undefined ? environment['METE_ZK'] : undefined);
-  if (directory !== undefined && servers === undefined) return directoryLocation(directory);
-  if (servers !== undefined && directory === undefined) {
+  if (servers === undefined) return directoryLocation(directory ?? usualWorkDir(environment));
+  if (directory === undefined) {
     const files = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, environment, undefined);
     return electionLocation(ENSEMBLE.read(servers, '--zk'), files, environment);
   }
 
-  const reason = directory === undefined ? 'it is missing' : '--zk is set, too';
-  throw invalid('--work-dir', directory, reason, 'set one of --config FILE, --work-dir DIRECTORY and --zk URL');
+  const hint = 'set one of --config FILE, --work-dir DIRECTORY and --zk URL';
+  throw invalid('--work-dir', directory, '--zk is set, too', hint);
+}
+
+/** The directory of a master on this machine that has no settings. */
+function usualWorkDir(environment: CommandContext['environment']): string {
+  return defaultWorkDir('master', MASTER_SETTINGS.port.default, environment);
 }
 
 /** Where a master with the settings of `--config` and the other flags has its registry. */
@@ -86,14 +94,14 @@ function configuredLocation(flags: Flags, environment: CommandContext['environme
   const stored = store === undefined ? {} : { defaultStore: store };
 
   if (zk !== undefined) return { ...electionLocation(zk, master, environment), ...stored };
-  if (workDir !== undefined) return { ...directoryLocation(workDir), ...stored };
-  throw invalid('--config', flags.config, 'it has neither zk nor work_dir', 'add --zk or --work-dir');
+  return { ...directoryLocation(workDir ?? defaultWorkDir('master', master.port, environment)), ...stored };
 }
 
 function directoryLocation(workDir: string): RegistryLocation {
   const places = lmdbPlaces(workDir);
   return {
     name: places.directory,
+    workDir,
     defaultStore: defaultStoreIn(workDir),
     read: () => Promise.resolve().then(() => readLmdbRegistry(places)),
     open: () => openLmdbBackend({ ...places, startsAnew: true }),
@@ -229,12 +237,18 @@ async function backup(file: string, flags: Flags, { out, err, environment }: Com
   }
 }
 
-function historyOf(flags: Flags, environment: CommandContext['environment']): string | undefined {
-  if (flags.config !== undefined)
-    return historyDirOf(loadConfig(MASTER_SETTINGS, { ...flags }, environment, flags.config));
+function historyOf(
+  flags: Flags,
+  { workDir }: RegistryLocation,
+  environment: CommandContext['environment'],
+): string | undefined {
+  if (flags.config !== undefined) {
+    const master = loadConfig(MASTER_SETTINGS, { ...flags }, environment, flags.config);
+    return historyDirOf({ ...master, workDir: master.workDir ?? workDir });
+  }
 
-  const { workDir = environment['METE_WORK_DIR'], historyDir = environment['METE_HISTORY_DIR'] } = flags;
-  return historyDirOf({ history: true, workDir, historyDir });
+  const { historyDir = environment['METE_HISTORY_DIR'] } = flags;
+  return historyDirOf({ history: true, workDir: workDir ?? environment['METE_WORK_DIR'], historyDir });
 }
 
 async function restore(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
@@ -250,7 +264,7 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
 
   for (const warning of dropEvictions(registry)) err(`mete: warning: ${warning}`);
 
-  const lostHistory = lostHistoryWarning(historyOf(flags, environment));
+  const lostHistory = lostHistoryWarning(historyOf(flags, location, environment));
   if (lostHistory !== null) err(`mete: warning: ${lostHistory}`);
 
   const backend = await location.open();
@@ -308,7 +322,7 @@ export function addRegistryCommands(program: Command, context: CommandContext): 
       .command(usage)
       .description(description)
       .option('--config <path>', 'settings of a master, in place of --work-dir, --zk, --store and --tls-…')
-      .option('--work-dir <path>', 'work directory of the master ($METE_WORK_DIR)')
+      .option('--work-dir <path>', 'work directory of the master ($METE_WORK_DIR; default: that of mete master)')
       .option('--zk <zk://…|etcd://…|file://path>', 'ZooKeeper or etcd servers of the masters ($METE_ZK)');
     return withTlsFlags(placed);
   };
