@@ -7,6 +7,7 @@ import { hostPort } from './format.js';
 import type { AgentJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { usePageContext } from './context.js';
+import { keepPassword, passwordFor } from './agent-passwords.js';
 import { tokenFor, renewToken } from './agent-tokens.js';
 import { requestJson, requestBytes, requestFile, RequestError } from './http-client.js';
 import type { FileSource } from './file-source.js';
@@ -43,16 +44,11 @@ function urlOf(address: string, path: string): string {
   return `${location.protocol}//${address}/slave(1)/${path}`;
 }
 
-/** The key of an agent's credentials in the session storage. */
-function credentialKey(address: string): string {
-  return `agent ${address}`;
-}
-
 /** Verifies that the agent at an address has the expected ID. Throws RequestError. */
 async function verifyAgent(agent: AgentRef, address: string, headers: HeadersInit): Promise<void> {
   if (knownAddresses.get(agentKey(agent))?.isVerified === true) return;
   const response = await requestJson<{ id?: string }>(urlOf(address, 'state'), { headers });
-  if (response.id !== agent.id) throw new RequestError('unreachable', 'another agent uses this address');
+  if (response.id !== agent.id) throw new RequestError('unreachable', 'Another agent uses this address.');
   knownAddresses.set(agentKey(agent), { address, isVerified: true });
 }
 
@@ -65,7 +61,7 @@ async function sendAuthorized<T>(
   address: string,
   request: (headers: HeadersInit) => Promise<T>,
 ): Promise<T> {
-  const entered = sessionStorage.getItem(credentialKey(address));
+  const entered = passwordFor(address);
   const tried = new Set<string | null>();
   let refusal: unknown = null;
   for (const find of [tokenFor, renewToken, () => null]) {
@@ -161,10 +157,10 @@ export function AgentErrorNotice({ agent, of: { error, again } }: AgentErrorNoti
   const address = addressesOf(agent)[0]!;
   if (error.kind === 'unauthorized') {
     const logIn = (authorization: string): void => {
-      sessionStorage.setItem(credentialKey(address), authorization);
+      keepPassword(address, authorization);
       again();
     };
-    const isWrong = sessionStorage.getItem(credentialKey(address)) !== null;
+    const isWrong = passwordFor(address) !== null;
     return <Login process={`The agent at ${address}`} isWrong={isWrong} onLogin={logIn} />;
   }
   if (error.kind !== 'unreachable') return <ErrorNotice error={error} />;

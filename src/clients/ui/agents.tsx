@@ -78,7 +78,7 @@ export function AgentsPage(): JSX.Element {
     awaited.length === 0 ? 'All agents are unreachable.' : 'None has reregistered since the last failover.';
   return (
     <Page title="Agents" hasHeading={false}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       {data?.conflicts?.map((one) => (
         <Conflict key={`${one.ip} ${one.port}`} of={one} />
       ))}

@@ -1,20 +1,15 @@
 /** Notices for failed requests, and the login form. */
 import type { JSX } from 'preact';
-import type { RequestError } from './http-client.js';
+import { isTemporary, type RequestError } from './http-client.js';
 import { usePageContext } from './context.js';
 
-const NOTICES: Readonly<Partial<Record<RequestError['kind'], string>>> = {
-  forbidden: 'Access denied.',
-  notFound: 'Not found. It may have been removed.',
-  unreachable: 'No response. Retrying…',
-};
-
 /** The notice for an error, unless the top of the page already shows it. */
-export function ErrorNotice({ error }: { readonly error: RequestError }): JSX.Element | null {
-  if (usePageContext().masterError?.kind === error.kind) return null;
+export function ErrorNotice({ error }: { readonly error: RequestError | null }): JSX.Element | null {
+  const { masterError } = usePageContext();
+  if (error === null || masterError?.kind === error.kind) return null;
   return (
     <p class="notice" role="status">
-      {NOTICES[error.kind] ?? error.message}
+      {error.message} {isTemporary(error) ? 'Retrying…' : null}
     </p>
   );
 }

@@ -23,7 +23,7 @@ import { FactList, Page, State } from './components.jsx';
 import { usePageContext } from './context.js';
 import { shortId } from '../columns/ids.js';
 import { count, exact } from './format.js';
-import { requestJson } from './http-client.js';
+import { requestJson, sentence } from './http-client.js';
 import { type Polled, usePoll } from './poll.js';
 import { link, setParameters } from './route.js';
 import { webColumn, webColumns } from './shared-columns.jsx';
@@ -254,7 +254,7 @@ function History({ selection }: { readonly selection: Selection }): JSX.Element 
       {error?.kind === 'notFound' ? null : <Controls selection={selection} />}
       {[...(error === null ? [] : [error.message]), ...notes].map((note) => (
         <p key={note} class="notice">
-          {note[0]!.toUpperCase() + note.slice(1)}.
+          {sentence(note)}
         </p>
       ))}
       {usage === null && error === null ? <p class="soft">Loading…</p> : null}

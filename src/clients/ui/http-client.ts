@@ -14,10 +14,11 @@ export type ErrorKind =
   | 'unavailable'
   /** A redirect: another master is the leader. */
   | 'redirected'
-  /** No response. */
+  /** No response, or a proxy has got none. */
   | 'unreachable'
   | 'other';
 
+/** Its message consists of whole sentences. */
 export class RequestError extends Error {
   constructor(
     readonly kind: ErrorKind,
@@ -27,12 +28,50 @@ export class RequestError extends Error {
   }
 }
 
+/** Whether the same request may succeed a moment later. */
+export function isTemporary({ kind }: RequestError): boolean {
+  return kind === 'unreachable' || kind === 'unavailable' || kind === 'redirected';
+}
+
 const ERROR_KINDS: Readonly<Record<number, ErrorKind>> = {
   401: 'unauthorized',
   403: 'forbidden',
   404: 'notFound',
+  502: 'unreachable',
   503: 'unavailable',
+  504: 'unreachable',
 };
+
+/** For responses that have only a status, or the page of a proxy. */
+const SENTENCES: Readonly<Record<ErrorKind, string>> = {
+  unauthorized: 'You must sign in first.',
+  forbidden: 'You are not authorized to do this.',
+  notFound: 'It was not found, and may have been removed.',
+  unavailable: 'The server is not available now.',
+  redirected: 'Another master is the leader now.',
+  unreachable: 'The server does not respond.',
+  other: 'The server has failed to answer the request.',
+};
+
+/** What precedes a message for the sake of programs: `403 Forbidden.` or `INVALID_ARGUMENT:`. */
+const CODE = /^(?:\d{3}(?: [A-Z][a-z]+)+[.:]?|[A-Z_]{5,}:)\s*/;
+
+/** Turns a clause of the master or of an agent into a sentence. */
+export function sentence(clause: string): string {
+  return clause.charAt(0).toUpperCase() + clause.slice(1) + (/[.?!]$/.test(clause) ? '' : '.');
+}
+
+function errorOf(kind: ErrorKind): RequestError {
+  return new RequestError(kind, SENTENCES[kind]);
+}
+
+async function refusalIn(response: Response): Promise<RequestError> {
+  const { status, headers } = response;
+  const kind = ERROR_KINDS[status] ?? 'other';
+  const isText = headers.get('content-type')?.startsWith('text/plain') === true;
+  const message = isText ? (await response.text().catch(() => '')).trim().replace(CODE, '') : '';
+  return message === '' ? errorOf(kind) : new RequestError(kind, sentence(message));
+}
 
 /** Request timeout. */
 const TIMEOUT_MS = 60_000;
@@ -50,19 +89,16 @@ async function send(url: string, { headers: given, ...options }: RequestInit): P
   try {
     // Do not follow redirects: the same-origin policy blocks responses of another master.
     response = await fetch(url, { redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS), headers, ...options });
-  } catch (error) {
-    throw new RequestError('unreachable', (error as Error).message);
+  } catch {
+    throw errorOf('unreachable');
   }
-  if (response.type === 'opaqueredirect') throw new RequestError('redirected', 'another master is the leader');
-  if (!response.ok) {
-    const text = (await response.text().catch(() => '')).trim();
-    throw new RequestError(ERROR_KINDS[response.status] ?? 'other', text === '' ? `HTTP ${response.status}` : text);
-  }
+  if (response.type === 'opaqueredirect') throw errorOf('redirected');
+  if (!response.ok) throw await refusalIn(response);
   return response;
 }
 
 function incomplete(): never {
-  throw new RequestError('unreachable', 'the response is incomplete');
+  throw new RequestError('unreachable', 'The connection ended before the response was complete.');
 }
 
 /** Requests JSON. Throws RequestError. */

@@ -157,7 +157,7 @@ export function Lines({ name, only }: { readonly name: string; readonly only: st
         {only === '' ? null : <a href={link(['jobs', name, 'logs'])}>All instances</a>}
         {instances <= MAX_INSTANCES ? null : <span class="soft">The first {MAX_INSTANCES} instances.</span>}
       </p>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       {failure === null ? null : <AgentErrorNotice agent={failure.agent} of={{ error: failure.error, again }} />}
       <pre
         ref={box}

@@ -123,7 +123,7 @@ export function JobsPage(): JSX.Element {
       <div class="glance">
         <ResourceBars of={Object.entries(overview.resources).filter(([, { total }]) => total > 0)} />
       </div>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       <Table
         title="Jobs"
         rows={data === null ? null : inOrder(data.jobs)}
@@ -321,7 +321,7 @@ export function JobPage({ name }: { readonly name: string }): JSX.Element {
   const { data: job, error } = usePoll<JobView>(`jobs/${encodeURIComponent(name)}`, requestJson);
   return (
     <Page title={name} parents={[['Jobs', link(['jobs'])]]}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       {job === null ? null : <JobDetails job={job} />}
     </Page>
   );

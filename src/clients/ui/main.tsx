@@ -74,7 +74,7 @@ function Notice({ error }: { readonly error: RequestError }): JSX.Element {
     case 'unavailable':
       return (
         <p class="notice" role="status">
-          {error.message}. Retrying…
+          {error.message} Retrying…
         </p>
       );
     case 'unreachable':

@@ -56,7 +56,7 @@ export function MaintenancePage(): JSX.Element {
   const rows = isLoading ? null : rowsOf(schedule.data, status.data);
   return (
     <Page title="Maintenance" hasHeading={false}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       <Table
         title="Maintenance"
         rows={rows}

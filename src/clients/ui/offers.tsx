@@ -20,7 +20,7 @@ export function OffersPage(): JSX.Element {
   const { data, error } = usePoll<{ offers: readonly OfferJson[] }>('offers', requestJson);
   return (
     <Page title="Offers" hasHeading={false}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       <Table
         title="Offers"
         rows={data?.offers ?? null}

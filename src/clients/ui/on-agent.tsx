@@ -29,7 +29,7 @@ export function OnAgent({ agentId, title, show }: Props): JSX.Element {
   if (agent !== undefined) return show(agent, [AGENTS, [agentName(agent), link(['agents', agentId])]]);
   return (
     <Page title={title} parents={[AGENTS]}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       {awaited === undefined ? null : (
         <p>Agent {agentName(awaited)} has not reregistered since the last failover. The master awaits it.</p>
       )}

@@ -3,7 +3,7 @@
  * cluster busy. Hidden pages do not poll.
  */
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { CHANGED, RequestError } from './http-client.js';
+import { CHANGED, isTemporary, RequestError } from './http-client.js';
 
 const MIN_INTERVAL_MS = 2_000;
 const MAX_INTERVAL_MS = 60_000;
@@ -12,7 +12,7 @@ const PAUSES = 20;
 const FOLLOW_MS = [1_000, 5_000] as const;
 
 export interface Polled<T> {
-  /** The latest response, kept during errors; null before the first. */
+  /** The latest response, kept during temporary errors; null before the first. */
   readonly data: T | null;
   readonly error: RequestError | null;
   /** Sends a request immediately. */
@@ -28,7 +28,7 @@ function becomesVisible(signal: AbortSignal): Promise<void> {
 }
 
 function toError(error: unknown): RequestError {
-  return error instanceof RequestError ? error : new RequestError('other', String(error));
+  return error instanceof RequestError ? error : new RequestError('other', `The page has failed: ${String(error)}.`);
 }
 
 /** Polls until the component is removed or `key`, which identifies the request, changes. null: no request. */
@@ -63,7 +63,10 @@ export function usePoll<T>(
         } catch (thrown) {
           error = toError(thrown);
           const latest = error;
-          if (!end.signal.aborted) setState((old) => ({ key, data: old.key === key ? old.data : null, error: latest }));
+          // What was removed, or may no longer be read after a sign-out, must leave the page.
+          const isKept = isTemporary(error);
+          if (!end.signal.aborted)
+            setState((old) => ({ key, data: old.key === key && isKept ? old.data : null, error: latest }));
         }
         // Until the user signs in.
         if (error?.kind === 'unauthorized') return;

@@ -93,7 +93,7 @@ export function RolesPage(): JSX.Element {
   const hasUsage = data?.roles.some(({ usage }) => usage !== undefined) === true;
   return (
     <Page title="Roles" hasHeading={false}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       <Table
         title="Roles"
         rows={data === null ? null : inTree(data.roles)}
@@ -118,7 +118,7 @@ export function RolePage({ name }: { readonly name: string }): JSX.Element {
   const frameworks = overview.frameworks.filter(({ id }) => role?.frameworks.includes(id) === true);
   return (
     <Page title={name} parents={[['Roles', link(['roles'])]]}>
-      {error === null ? null : <ErrorNotice error={error} />}
+      <ErrorNotice error={error} />
       {data === null || role !== undefined ? null : (
         <p>Role not found. It has no frameworks, weight, quota or reservations.</p>
       )}

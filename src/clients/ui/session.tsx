@@ -1,6 +1,7 @@
 /** Signing in and out at the master. Its server keeps the session in a cookie that scripts cannot read. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { forgetPasswords } from './agent-passwords.js';
 import { changeSession, requestJson, type RequestError } from './http-client.js';
 import { usePoll } from './poll.js';
 
@@ -69,15 +70,27 @@ export function SignInPage({ done }: SignInProps): JSX.Element {
 /** The principal who is signed in, and the button that ends or begins a session. */
 export function SessionStatus({ signIn }: { readonly signIn: () => void }): JSX.Element | null {
   const { data } = usePoll<Session>('session', requestJson, POLL_MS);
+  const [failure, setFailure] = useState<string | null>(null);
+  const signOut = (): void => {
+    setFailure(null);
+    // A master that does not respond must not delay this.
+    forgetPasswords();
+    changeSession(null).catch(({ message }: RequestError) => setFailure(`You are still signed in. ${message}`));
+  };
   if (data === null || (data.principal === null && !data.canSignIn)) return null;
   return (
-    <span class="session">
+    <div class="session">
       {data.principal}{' '}
       {data.principal === null ? (
         <button onClick={signIn}>Sign in</button>
       ) : (
-        <button onClick={() => void changeSession(null)}>Sign out</button>
+        <button onClick={signOut}>Sign out</button>
       )}
-    </span>
+      {failure === null || data.principal === null ? null : (
+        <p class="failure" role="alert">
+          The sign-out has failed. {failure}
+        </p>
+      )}
+    </div>
   );
 }

@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { RequestError } from './http-client.js';
+import { isTemporary, type RequestError } from './http-client.js';
 import { type FileSource, fileQuery } from './file-source.js';
 import { Download } from './files.jsx';
 import { amount } from './format.js';
@@ -83,7 +83,8 @@ export function Tail({ files, path, onError }: Props): JSX.Element {
     show({ from: start, bytes: joined(earlier, bytes).subarray(0, MAX_BYTES) });
     box.current?.scrollTo({ top: 0 });
   };
-  if (error !== null && part.current === NOTHING) return <section class="tail">{onError(error, again)}</section>;
+  if (error !== null && (part.current === NOTHING || !isTemporary(error)))
+    return <section class="tail">{onError(error, again)}</section>;
   const { from } = part.current;
   const scrolled = ({ currentTarget: pre }: Event & { currentTarget: HTMLPreElement }): void => {
     setFollows(pre.scrollHeight - pre.scrollTop - pre.clientHeight < 4);

@@ -190,7 +190,7 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
   if (found === undefined || found === null) {
     return (
       <Page title={id} parents={parents}>
-        {error === null ? null : <ErrorNotice error={error} />}
+        <ErrorNotice error={error} />
         {found === undefined && error === null ? <p>Loading…</p> : null}
         {found === null ? <p>Task not found. The master keeps the latest completed tasks of each framework.</p> : null}
       </Page>

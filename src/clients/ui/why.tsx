@@ -57,7 +57,7 @@ interface Props {
 
 export function WhyPanel({ of, title = 'Offers' }: Props): JSX.Element | null {
   const { data, error } = usePoll<ExplanationJson>(`why?${new URLSearchParams(of).toString()}`, requestJson, POLL_MS);
-  if (data === null) return error === null ? null : <ErrorNotice error={error} />;
+  if (data === null) return <ErrorNotice error={error} />;
   const { summary, plan, forecast, reasons, agents } = data;
   const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
   return (

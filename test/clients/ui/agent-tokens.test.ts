@@ -60,6 +60,6 @@ test('whoever signs in at the master reads sandboxes, as the ACLs permit', { ski
 
   await page.getByRole('button', { name: 'Sign out' }).click();
   await signIn('dev', 's4');
-  await page.getByText('Access denied.').waitFor();
+  await page.getByText('You are not authorized to read this path').waitFor();
   assert.doesNotMatch(logs.join('\n'), /agentKey/);
 });

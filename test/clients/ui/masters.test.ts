@@ -59,7 +59,7 @@ describe('the web UI and its masters', { skip: NO_BROWSER }, () => {
     await page.getByText('The master does not respond. This page may be outdated.').waitFor();
     await page.getByText(/This page shows the cluster as it was .* ago/).waitFor();
     await page.getByRole('link', { name: 'still' }).waitFor();
-    assert.equal(await page.getByText('No response.').count(), 0);
+    assert.equal(await page.getByText('The server does not respond.').count(), 0);
     await page.unroute('**/{overview,slaves}');
     await page.getByText('The master does not respond').waitFor({ state: 'detached' });
   });
