@@ -29,6 +29,7 @@ export const MORE = [
   'clients/ui/agent-tokens',
   'clients/ui/foreign-host',
   'clients/ui/journal',
+  'compat/stored-data',
   'containers/archive/',
   'containers/images/',
   'containers/oci/',

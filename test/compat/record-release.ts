@@ -16,8 +16,8 @@ import { commandNames, exportedTypes, exportedValues, recordNames, type RunCli, 
 import { releasedProgram } from './released-program.js';
 import { store } from './stored-data.js';
 
-/** Locks are recreated; sandboxes and code of jobs have no format. */
-const WITHOUT = ['*.mdb-lock', 'lock.mdb', 'agent/slaves', 'agent/job-code', 'agent/bin'];
+/** Locks and reserves are recreated; sandboxes and code of jobs have no format. */
+const WITHOUT = ['*.mdb-lock', 'lock.mdb', 'agent/slaves', 'agent/job-code', 'agent/bin', '*-reserve'];
 
 async function recordData(name: string, program: string): Promise<void> {
   const ground = await openGround();

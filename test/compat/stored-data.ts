@@ -1,15 +1,17 @@
 /**
  * Stored data of a version of mete: registry, agent's work directory, journal, backup, allocator snapshot, load
- * results, and the state reported by its master. `store` creates the data like a user would; `open` reads it with
+ * results, jobs (stored-jobs.ts), and the state reported by its master. `store` creates the data like a user would; `open` reads it with
  * this version.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { meteIn } from '../clients/cli/run-mete.js';
 import { endOf, type Ground, PROGRAM, type Running, waitFor } from '../e2e/ground.js';
 import { addressOf } from '../e2e/masters.js';
+import { assertContains, assertJobsOpen, storeJobs } from './stored-jobs.js';
 
 const SNAPSHOT_SCRIPT = fileURLToPath(new URL('allocator-snapshot.mjs', import.meta.url));
 const COMMON = ['--ip', '127.0.0.1', '--port', '0', '--log-level', 'warn'];
@@ -41,6 +43,7 @@ async function change(address: string, method: string, path: string, body: unkno
 /** Starts a master and an agent with the data in a folder. */
 class StoredCluster {
   private constructor(
+    private readonly ground: Ground,
     readonly address: string,
     private readonly processes: readonly Running[],
   ) {}
@@ -54,14 +57,22 @@ class StoredCluster {
     const agent = ground.start(['agent', ...COMMON, '--master', address, ...places, ...offered], { program });
     const look = async (): Promise<boolean> => (await agentOf(address))?.active === true;
     await waitFor('the agent to be active', look, () => [master.output, agent.output]);
-    return new StoredCluster(address, [agent, master]);
+    return new StoredCluster(ground, address, [agent, master]);
   }
 
+  /** Stops the daemons, and then kills the tasks as a restart of the machine would. */
   async stop(): Promise<void> {
     for (const running of this.processes) {
       running.child.kill('SIGTERM');
       await endOf(running, 'a process');
     }
+    const isGone = (): boolean => {
+      const left = this.ground.processes();
+      // A process may have exited since it was listed, which `kill` only reports.
+      if (left.length > 0) spawnSync('kill', ['-KILL', ...left.map(({ pid }) => String(pid))]);
+      return left.length === 0;
+    };
+    await waitFor('the tasks to end', isGone);
   }
 }
 
@@ -99,6 +110,7 @@ export async function store(ground: Ground, program: string, folder: string): Pr
   await configure(cluster.address);
   await mete('execute', '--master', cluster.address, '--name', 'kept', '--command', 'echo hello');
   await mete('run', 'pi', '--master', cluster.address, '--tasks', '4', '--points', '10000');
+  await storeJobs(ground, program, cluster.address, folder);
   for (const [name, path] of Object.entries(ANSWERS)) {
     writeFileSync(join(folder, `${name}.json`), JSON.stringify(await ask(cluster.address, path)));
   }
@@ -129,20 +141,32 @@ export async function open(ground: Ground, folder: string): Promise<void> {
     assert.equal(code, 0, screen);
   };
   const stored = (name: string): unknown => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'));
-  await mete('registry', 'check', '--work-dir', join(folder, 'master'));
-  const cluster = await StoredCluster.start(ground, PROGRAM, folder);
-  for (const name of ['weights', 'quota', 'maintenance'] as const) {
-    assert.deepEqual(await ask(cluster.address, ANSWERS[name]), stored(name), name);
-  }
-  const [before] = (stored('agents') as { readonly slaves: readonly AgentAnswer[] }).slaves;
-  assert.deepEqual(lasting((await agentOf(cluster.address))!), lasting(before!));
-  await cluster.stop();
+  const assertWhole = async (data: string): Promise<void> => {
+    await mete('registry', 'check', '--work-dir', join(data, 'master'));
+    const cluster = await StoredCluster.start(ground, PROGRAM, data);
+    for (const name of ['weights', 'quota', 'maintenance'] as const) {
+      assert.deepEqual(await ask(cluster.address, ANSWERS[name]), stored(name), name);
+    }
+    const [before] = (stored('agents') as { readonly slaves: readonly AgentAnswer[] }).slaves;
+    assert.deepEqual(lasting((await agentOf(cluster.address))!), lasting(before!));
+    await assertJobsOpen(cluster.address, data);
+    await cluster.stop();
+  };
+
+  const restored = `${folder}-restored`;
+  cpSync(folder, restored, { recursive: true });
+  await assertWhole(folder);
+
+  // The master has lost its registry, and has only the backup, the file store and the history.
+  const workDir = ['--work-dir', join(restored, 'master')];
+  for (const name of ['registry', 'registry.mark'])
+    rmSync(join(restored, 'master', name), { recursive: true, force: true });
+  await mete('registry', 'restore', ...workDir, join(folder, 'backup.json'));
+  await mete('registry', 'backup', ...workDir, join(folder, 'again.json'));
+  assertContains((stored('again') as Backup).registry, (stored('backup') as Backup).registry, 'backup');
+  await assertWhole(restored);
 
   await mete('replay', join(folder, 'journal'));
-  const restored = join(folder, 'restored');
-  await mete('registry', 'restore', '--work-dir', restored, join(folder, 'backup.json'));
-  await mete('registry', 'backup', '--work-dir', restored, join(folder, 'again.json'));
-  assert.deepEqual((stored('again') as Backup).registry, (stored('backup') as Backup).registry);
   await mete('load', 'compare', join(folder, 'load.json'), join(folder, 'load.json'));
   await snapshot(ground, PROGRAM, folder, 'check');
 }
