@@ -410,13 +410,18 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const close = async (flushMs?: number): Promise<void> => {
     roster.stop();
     jobs?.stop();
+    await driver.windDown();
+
+    // The listener closes first, because clients such as PyMesos retry after a lost connection, but not after a 503.
+    // The core stops in the same tick, so it does not take the closed connections for lost agents and frameworks.
+    const closed = listener.close('master shutting down');
     driver.stop();
 
     const flushed = Promise.all([history?.close(), jobHistory?.close()]);
     await (flushMs === undefined ? flushed : atMost(flushMs, flushed));
     await registrar?.close?.();
     await leadership.close();
-    await listener.close('master shutting down');
+    await closed;
     await store?.close();
     for (const part of [metrics, recentUse, level]) part.stop();
     state.allocator.close();

@@ -22,7 +22,7 @@ test('[B28][B5] an agent is written to the registry before it is admitted and of
   assert.deepEqual([...world.registry.agents.keys()], ['master-S0'], 'the second call was ignored');
   const [registered, ping] = peer.take();
   const expected = { type: 'AGENT_REGISTERED', agentId: 'master-S0', masterId: 'master', totalPingTimeoutSeconds: 75 };
-  assert.deepEqual(registered, expected);
+  assert.deepEqual(registered, { ...expected, messages: { last: 0, kept: [] } });
   assert.deepEqual(ping, { type: 'PING', connected: true });
   world.settle();
   assert.equal(framework.offers()[0]?.agentId, 'master-S0');

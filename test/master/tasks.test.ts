@@ -369,7 +369,7 @@ test('[B59] messages between framework and executor are dropped without a receiv
   const received = { type: 'EXECUTOR_MESSAGE', agentId: agent.id, executorId, data };
   assert.deepEqual(framework.take('EXECUTOR_MESSAGE'), [received]);
   framework.send({ type: 'MESSAGE', agentId: asAgent('unknown'), executorId, data });
-  framework.close();
+  framework.send({ type: 'TEARDOWN' });
   agent.send({ type: 'EXECUTOR_TO_FRAMEWORK', agentId: agent.id, frameworkId: framework.id, executorId, data });
   const { plain } = world.state.counters;
   assert.deepEqual([plain.valid_framework_to_executor_messages, plain.invalid_framework_to_executor_messages], [1, 1]);

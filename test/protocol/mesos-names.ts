@@ -64,6 +64,8 @@ export const STANDS_FOR: Readonly<Record<MessageType, string>> = {
   LIST_COMPLETED_TASKS: 'nothing: agents send their completed tasks unasked',
   UPDATE_ACCESS: 'nothing: Mesos reloads no ACLs',
   AGENT_CONFLICT: 'nothing: Mesos does not detect copies of an agent',
+  MESSAGE_ACKNOWLEDGEMENT: 'nothing: Mesos does not keep the messages of executors',
+  MASTER_STOPPING: 'nothing: a master of Mesos just exits',
   EXECUTOR_SUBSCRIBE: 'executor Call SUBSCRIBE',
   EXECUTOR_UPDATE: 'executor Call UPDATE',
   EXECUTOR_SEND: 'executor Call MESSAGE',

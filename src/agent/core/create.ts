@@ -53,6 +53,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     links: new Map(),
     devices: { all: resolved.devices, holders: new Map(), waiting: new Set(), isReported: false },
     streams: makeStreams(resolved.statusUpdateRetryMinMs, resolved.statusUpdateRetryMaxMs),
+    messageChannel: { masterId: null, lastNumber: 0, isAcknowledged: false },
     operations: new Map(),
     operationsTimerMs: null,
     resourcesRefusal: null,

@@ -37,6 +37,7 @@ export function ensureFramework(state: AgentState, id: FrameworkId, info: Framew
     stored: false,
     executors: new Map(),
     tasks: new Map(),
+    keptMessages: { messages: new Set(), bytes: 0, hasDropped: false },
     completedExecutors: former?.completedExecutors ?? [],
   };
   state.frameworks.set(id, framework);

@@ -16,9 +16,10 @@ import {
   subscribe,
 } from './executors.js';
 import { updatesTimerFired } from './forwarding.js';
-import { messageToExecutor, messageToFramework } from './framework-messages.js';
 import { updateFramework } from './frameworks.js';
 import { killTask } from './kill-task.js';
+import { messageToExecutor } from './messages-to-executor.js';
+import { masterStopping, messageAcknowledged, messageToFramework } from './messages-to-framework.js';
 import { operationAcknowledged, operationsTimerFired } from './operation-statuses.js';
 import { checkpointResources, operationArrived } from './resource-operations.js';
 import { recoveryBegan, recoveryTimerFired } from './recovery.js';
@@ -156,6 +157,10 @@ function masterMessage(state: AgentState, message: AgentMessage, effects: Effect
       return shutdownFrameworkAsked(state, message, effects);
     case 'FRAMEWORK_TO_EXECUTOR':
       return messageToExecutor(state, message, effects);
+    case 'MESSAGE_ACKNOWLEDGEMENT':
+      return messageAcknowledged(state, message, effects);
+    case 'MASTER_STOPPING':
+      return masterStopping(state);
     case 'UPDATE_FRAMEWORK_INFO':
       return updateFramework(state, message, effects);
     case 'CHECKPOINT_RESOURCES':

@@ -18,6 +18,7 @@ import { reportDiskPressure } from './disk-pressure.js';
 import { nextRandom } from './random.js';
 import type { Effects, EventOf } from './events.js';
 import { forwardUpdates, storeAndForward } from './forwarding.js';
+import { resumeMessages } from './messages-to-framework.js';
 import { resumeOperations } from './operation-statuses.js';
 import { dropMessage, log, sendToMaster } from './send.js';
 import { type AgentState, droppedState, type Framework, TIMERS, waitingContainers } from './state.js';
@@ -262,6 +263,7 @@ function run(
   useAccess(message, effects);
   effects.push({ type: 'ClearTimer', timer: TIMERS.register });
   setPingTimer(state, effects);
+  resumeMessages(state, message, effects);
   forwardUpdates(state, resumeStreams(state.streams, state.nowMs), effects);
   resumeOperations(state, effects);
 }

@@ -57,13 +57,14 @@ export function removeExecutor(state: AgentState, executor: Executor, effects: E
 }
 
 /**
- * Removes a framework without executors and unacknowledged updates. (Mesos does not wait for updates of tasks that
+ * Removes a framework without executors, unacknowledged updates and messages. (Mesos does not wait for updates of tasks that
  * never had an executor, and may lose them.)
  */
 export function removeFrameworkIfIdle(state: AgentState, framework: Framework, effects: Effects): void {
   if (framework.executors.size > 0 || state.frameworks.get(framework.id) !== framework) return;
   const ends = framework.terminating || endsWithAgent(state, framework);
-  if (!ends && state.streams.byFramework.has(framework.id)) return;
+  if (!ends && (state.streams.byFramework.has(framework.id) || framework.keptMessages.messages.size > 0)) return;
+  framework.keptMessages.messages.clear();
   dropStreams(state.streams, framework.id);
   forgetFramework(framework, effects);
   state.frameworks.delete(framework.id);

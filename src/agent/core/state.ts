@@ -104,6 +104,22 @@ export interface Executor {
   readonly completed: Task[];
 }
 
+/** A message of an executor that no master has acknowledged (messages-to-framework.ts). */
+export interface KeptMessage {
+  readonly executorId: ExecutorId;
+  data: Uint8Array;
+  /** Null until it is first sent. */
+  number: number | null;
+}
+
+export interface MessageChannel {
+  /** The master that may have forwarded the sent messages; null if none may have. */
+  masterId: string | null;
+  lastNumber: number;
+  /** Whether that master acknowledges messages. Those before 0.8.0 do not. */
+  readonly isAcknowledged: boolean;
+}
+
 export interface Framework {
   readonly id: FrameworkId;
   info: FrameworkInfo;
@@ -114,6 +130,8 @@ export interface Framework {
   readonly executors: Map<ExecutorId, Executor>;
   /** The tasks of all its active executors. */
   readonly tasks: Map<TaskId, Task>;
+  /** Oldest first. `hasDropped`: a drop was logged since the last registration. */
+  readonly keptMessages: { readonly messages: Set<KeptMessage>; bytes: number; hasDropped: boolean };
   /** History, bounded, oldest first. */
   completedExecutors: Executor[];
 }
@@ -207,6 +225,7 @@ export interface AgentState {
   readonly links: Map<LinkId, Executor>;
   readonly devices: DeviceState;
   readonly streams: UpdateStreams;
+  messageChannel: MessageChannel;
   /** Operations with an unacknowledged status, by UUID. */
   readonly operations: Map<string, PendingOperation>;
   operationsTimerMs: number | null;

@@ -1,7 +1,7 @@
 /** A task in the form in which the agent reports it. */
 import { defined } from '../../base/defined.js';
 import type { ReportedTask } from '../../protocol/messages/agent.js';
-import type { TaskMessage } from '../../protocol/messages/task.js';
+import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
 import type { AgentState, Framework, Task } from './state.js';
 import { findStream } from './status-updates.js';
 
@@ -12,7 +12,7 @@ import { findStream } from './status-updates.js';
 export function taskMessage(state: AgentState, framework: Framework, task: Task): TaskMessage {
   const { info, executor } = task;
   const { labels, discovery, container, healthCheck, killPolicy } = info;
-  const delivering = task.forwarded ?? firstPending(state, framework, task);
+  const delivering = afterMessages(task, task.forwarded ?? firstPending(state, framework, task));
   const user = info.command?.user ?? info.executor?.command?.user;
   return {
     name: info.name,
@@ -44,4 +44,14 @@ export function reportOf(state: AgentState, task: Task): ReportedTask {
 function firstPending(state: AgentState, framework: Framework, task: Task): Task['forwarded'] {
   const update = findStream(state.streams, framework.id, task.id)?.pending[0];
   return update === undefined ? null : { state: update.status.state, uuid: update.uuid! };
+}
+
+/**
+ * The master answers a reconciliation with the state that is being delivered. Kept messages are sent only after the
+ * registration, so while there are any, that state must not be the task's end.
+ */
+function afterMessages({ executor, statuses }: Task, delivering: Task['forwarded']): Task['forwarded'] {
+  const mayOvertake = executor.framework.keptMessages.messages.size > 0;
+  if (delivering === null || !isTerminal(delivering.state) || !mayOvertake) return delivering;
+  return { ...delivering, state: statuses.at(-2)?.state ?? 'TASK_STAGING' };
 }

@@ -196,6 +196,8 @@ export type MasterEvent =
       /** For a PRUNE_AGENTS write: the agents that stay in the registry after all, because jobs refer to them. */
       readonly kept?: readonly AgentId[];
     }
+  /** The process is about to stop (stopping.ts). */
+  | { readonly type: 'StopRequested'; readonly at: number }
   | { readonly type: 'OperatorCalled'; readonly at: number; readonly request: number; readonly call: OperatorCall };
 
 export type MasterEffect =

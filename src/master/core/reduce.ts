@@ -18,7 +18,8 @@ import { publish } from './changes.js';
 import { request, revive, suppress } from './frameworks/demand.js';
 import { checkNextDemand } from './frameworks/unmet-demand.js';
 import type { MasterEffect, MasterEvent } from './events.js';
-import { exitedExecutor, messageToExecutor, messageToFramework, shutdownExecutor } from './tasks/executors.js';
+import { messageToFramework } from './tasks/executor-messages.js';
+import { exitedExecutor, messageToExecutor, shutdownExecutor } from './tasks/executors.js';
 import {
   sendHeartbeat,
   disconnectFramework,
@@ -49,6 +50,7 @@ import { storePromises, watchPromises } from './promises.js';
 import { storeRoleUsages } from './role-usages.js';
 import { armAllocation, toLink } from './send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
+import { beginStop, isLeftToNextMaster } from './stopping.js';
 import { acknowledge, statusUpdate } from './tasks/status-updates.js';
 import { subscribe, updateInPlace } from './frameworks/subscribe.js';
 import { updateAgent } from './agents/update.js';
@@ -122,6 +124,7 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
   if (state.hasExited) return;
   if (event.at > state.nowMs) state.nowMs = event.at;
   if (!state.isRecovered && rejectBeforeRecovery(state, event, effects)) return;
+  if (state.isStopping && isLeftToNextMaster(state, event)) return;
   switch (event.type) {
     case 'MessageReceived':
       messageReceived(state, event.link, event.message, effects);
@@ -155,6 +158,9 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
       break;
     case 'OperatorCalled':
       operatorCalled(state, event.request, event.call, effects);
+      break;
+    case 'StopRequested':
+      beginStop(state, effects);
       break;
   }
   settleOptimistic(state, handleCall, effects);

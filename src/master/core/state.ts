@@ -14,6 +14,7 @@ import type { DeviceReport } from '../../protocol/messages/agent.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo, OfferConstraintsMessage } from '../../protocol/messages/framework.js';
 import type { Maintenance } from '../../protocol/messages/maintenance.js';
+import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import type { DrainInfo } from '../../protocol/messages/operator-shapes.js';
 import type { QuotaEntry } from '../../protocol/stored/registry.js';
@@ -88,6 +89,8 @@ export interface Framework {
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
   readonly executors: Set<Executor>;
+  /** The messages of its executors that wait for its next subscription, oldest first (tasks/executor-messages.ts). */
+  keptMessages: { readonly messages: MessageOf<'EXECUTOR_TO_FRAMEWORK'>[]; bytes: number; hasOverflowed: boolean };
   /** The unanswered offers that are exclusive: no other framework can take their resources. */
   readonly offers: FrameworkOffers<Offer>;
   readonly optimisticOffers: Set<Offer>;
@@ -387,6 +390,8 @@ export interface MasterState {
   isRecovered: boolean;
   /** Whether the core has asked the process to exit. From then on, the core ignores all events. */
   hasExited: boolean;
+  /** Whether the process is about to stop (stopping.ts). */
+  isStopping: boolean;
   readonly links: Map<LinkId, LinkRecord>;
   readonly frameworks: Map<FrameworkId, Framework>;
   /** The most recently removed frameworks. The list is bounded, so use `isRemovedFramework` to test for removal. */
@@ -415,6 +420,11 @@ export interface MasterState {
    */
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
+  /**
+   * For each agent whose executors have sent messages: the highest number that has arrived, and the numbers in the
+   * `keptMessages` of frameworks. An entry outlives the agent's record, since an unreachable agent may send them again.
+   */
+  readonly receipts: Map<AgentId, { readonly last: number; readonly kept: Set<number> }>;
   readonly unreachableAgents: Map<AgentId, number>;
   /**
    * The last known AgentInfo of each agent in `unreachableAgents`. It may be missing if a master before 0.4.0 marked

@@ -105,7 +105,9 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   });
   server.on('request', (message, response) => {
     if (message.socket.writableEnded) return; // the client knows that the connection closes
-    pipelines.enter(message, response);
+    // A closing listener only completes its pending responses.
+    if (server.listening) pipelines.enter(message, response);
+    else message.socket.destroy();
   });
   server.on('clientError', (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
     if (isTls(error)) onRefused(remoteOf(socket), 'the client uses TLS, this server does not: set --tls-cert');

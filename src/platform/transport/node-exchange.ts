@@ -97,6 +97,8 @@ export class NodeExchange implements Exchange {
     if (response.closed) return;
 
     const abort = (): void => void response.destroy();
+    if (signal.aborted) return abort();
+
     signal.addEventListener('abort', abort);
     response.once('close', () => signal.removeEventListener('abort', abort));
   }

@@ -101,6 +101,19 @@ export const deviceReport = object(
 );
 export type DeviceReport = Type.Static<typeof deviceReport>;
 
+const messageReceipt = since(
+  11,
+  optional(
+    object(
+      {
+        last: integer('The highest number that has arrived; 0 if none has.'),
+        kept: longList(integer('Number.'), 'Those that wait for their framework.'),
+      },
+      'What this master has done with the EXECUTOR_TO_FRAMEWORK messages of the agent.',
+    ),
+  ),
+);
+
 /** Agent to master. */
 export const AGENT_CALLS = {
   REGISTER_AGENT: message('REGISTER_AGENT', 'A new agent registers.', {
@@ -159,6 +172,7 @@ export const AGENT_CALLS = {
     frameworkId,
     executorId,
     data: bytes('Bytes.'),
+    number: since(11, optional(integer('Grows with each such message of the agent.'))),
   }),
   OPERATION_STATUS_UPDATE: message('OPERATION_STATUS_UPDATE', 'An operation status update for the framework.', {
     agentId,
@@ -183,6 +197,7 @@ export const AGENT_EVENTS = {
     acls,
     fullAcls,
     revoked,
+    messages: messageReceipt,
   }),
   AGENT_REREGISTERED: message('AGENT_REREGISTERED', 'The agent is reregistered.', {
     agentId,
@@ -191,6 +206,7 @@ export const AGENT_EVENTS = {
     acls,
     fullAcls,
     revoked,
+    messages: messageReceipt,
     reconciliations: optional(
       list(
         object(
@@ -268,6 +284,17 @@ export const AGENT_EVENTS = {
       agentId,
       action: oneOf(['WAIT', 'RENOUNCE'], 'Retry until an operator decides, or give up id, tasks and volumes.'),
     }),
+  ),
+  MESSAGE_ACKNOWLEDGEMENT: since(
+    11,
+    message('MESSAGE_ACKNOWLEDGEMENT', 'The master has forwarded or dropped an EXECUTOR_TO_FRAMEWORK.', {
+      frameworkId,
+      number: integer('Of that message.'),
+    }),
+  ),
+  MASTER_STOPPING: since(
+    11,
+    message('MASTER_STOPPING', 'The master has acknowledged all messages that it will ever forward.', {}),
   ),
 } as const;
 

@@ -51,6 +51,8 @@ export function eventText(event: MasterEvent, names: MasterNames): string {
       return `registry recovered: ${event.registry.agents.length} agents`;
     case 'RegistryStored':
       return `registry write ${event.store} ${event.ok ? 'stored' : 'rejected'}`;
+    case 'StopRequested':
+      return 'stop requested';
     case 'OperatorCalled':
       return `operator call ${event.request}: ${callText(event.call)}`;
   }

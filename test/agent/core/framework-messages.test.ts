@@ -32,24 +32,22 @@ test('[C47] messages are forwarded both ways while the executor runs', () => {
   fromExecutor(agent, link);
   assert.deepEqual(sent(agent.effects, 'FRAMEWORK_MESSAGE', link), [{ type: 'FRAMEWORK_MESSAGE', data: DATA }]);
   assert.deepEqual(sent(agent.take(), 'EXECUTOR_TO_FRAMEWORK', MASTER_LINK), [
-    { type: 'EXECUTOR_TO_FRAMEWORK', agentId: AGENT, frameworkId: FRAMEWORK, executorId: 'e1', data: DATA },
+    { type: 'EXECUTOR_TO_FRAMEWORK', agentId: AGENT, frameworkId: FRAMEWORK, executorId: 'e1', data: DATA, number: 1 },
   ]);
   assert.equal(agent.state.counters.validFrameworkMessages, 2);
 });
 
-test('[C47] messages to a missing receiver are dropped and counted', () => {
+test('[C47] messages to a missing executor are dropped and counted', () => {
   const agent = Harness.registered();
   toExecutor(agent, 'e1');
   agent.run(task('t1'));
   toExecutor(agent, 'e1');
   toExecutor(agent, 'e2');
-  const link = agent.subscribe();
+  agent.subscribe();
   agent.fromMaster({ type: 'PING', connected: false });
   toExecutor(agent, 'e1');
-  fromExecutor(agent, link);
   assert.equal(sent(agent.effects, 'FRAMEWORK_MESSAGE').length, 0);
-  assert.equal(sent(agent.take(), 'EXECUTOR_TO_FRAMEWORK').length, 0);
-  assert.equal(agent.state.counters.invalidFrameworkMessages, 5);
+  assert.equal(agent.state.counters.invalidFrameworkMessages, 4);
 });
 
 test('[C47] a message sent before an update reaches the master before it', () => {

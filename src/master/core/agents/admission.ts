@@ -11,6 +11,7 @@ import { closeLink, newAgent, type Registration } from './agents.js';
 import type { MasterEffect } from '../events.js';
 import { warn } from '../send.js';
 import type { Agent, LinkRecord, MasterState } from '../state.js';
+import { receiptFor } from '../tasks/executor-messages.js';
 import { refusalOf } from '../validation/index.js';
 import { isOlder, parseVersion } from './version.js';
 import { totalPingTimeoutMs } from './pings.js';
@@ -94,6 +95,7 @@ export function registeredMessage(state: MasterState, agent: Agent): MessageOf<'
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
     totalPingTimeoutSeconds: totalPingTimeoutMs(state) / 1000,
+    messages: receiptFor(state, agent.id),
     ...accessForAgent(state),
   };
 }

@@ -91,6 +91,7 @@ export function forgetAgent(state: MasterState, id: AgentId): void {
   state.unreachableAgents.delete(id);
   state.unreachableInfos.delete(id);
   state.identities.delete(id);
+  state.receipts.delete(id);
   state.agentPrincipals.delete(id);
   state.deactivatedAgents.delete(id);
   state.draining.delete(id);

@@ -49,6 +49,7 @@ import { beginTransition, endTransition, isChanging } from './transitions.js';
 import { cancelRemoval } from './unreachable.js';
 import { auditDenial, info, toAgent, warn } from '../send.js';
 import type { Agent, LinkRecord, MasterState } from '../state.js';
+import { receiptFor } from '../tasks/executor-messages.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { equalMessages, validateReregisterAgent } from '../validation/index.js';
 import {
@@ -233,6 +234,7 @@ function reregisteredMessage(
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
     totalPingTimeoutSeconds: totalPingTimeoutMs(state) / 1000,
+    messages: receiptFor(state, agent.id),
     ...accessForAgent(state),
     ...(reconciliations.length === 0 ? {} : { reconciliations }),
   };

@@ -16,6 +16,7 @@ import { quantitiesFromRecord } from '../../../resources/quantities.js';
 import { frameworkAdded, frameworkRemoved } from '../changes.js';
 import { createFrameworkCounters } from '../counters.js';
 import type { MasterEffect } from '../events.js';
+import { dropKeptMessages, forwardKeptMessages } from '../tasks/executor-messages.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
 import { updateRecipients } from '../flow/recipients.js';
@@ -104,6 +105,7 @@ export function newFramework(
     unreachableTasks: new Map(),
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
     executors: new Set(),
+    keptMessages: { messages: [], bytes: 0, hasOverflowed: false },
     offers: new FrameworkOffers(),
     optimisticOffers: new Set(),
     lastOfferMs: null,
@@ -304,6 +306,7 @@ export function connectFramework(
   effects.push({ type: 'ClearTimer', timer: failoverTimer(framework) });
   toFramework(framework, subscribedEvent(state, framework), effects);
   sendHeartbeat(state, framework, effects);
+  forwardKeptMessages(state, framework, effects);
 }
 
 export function subscribedEvent(
@@ -359,6 +362,7 @@ export function removeFramework(state: MasterState, framework: Framework, effect
   }
   for (const executor of [...framework.executors]) removeExecutor(state, executor);
   removeFrameworkOperations(framework);
+  dropKeptMessages(state, framework, effects);
   state.allocator.removeFramework(framework.id);
   framework.unregisteredMs = state.nowMs;
   frameworkRemoved(state, framework);

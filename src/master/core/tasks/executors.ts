@@ -1,5 +1,5 @@
 /**
- * Tracks executors, and relays messages between them and their frameworks. An executor's resources are allocated when
+ * Tracks executors, and relays messages of their frameworks to them. An executor's resources are allocated when
  * its first task launches, and released when the executor exits.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -93,23 +93,4 @@ export function messageToExecutor(
   const { id: frameworkId } = frameworkOfTask(framework, executorId as string as TaskId);
   toAgent(agent, { type: 'FRAMEWORK_TO_EXECUTOR', frameworkId, executorId, data }, effects);
   plain.valid_framework_to_executor_messages++;
-}
-
-/** Handles EXECUTOR_TO_FRAMEWORK: forwards the data, or drops it if the framework is disconnected. */
-export function messageToFramework(
-  state: MasterState,
-  agent: Agent,
-  call: MessageOf<'EXECUTOR_TO_FRAMEWORK'>,
-  effects: MasterEffect[],
-): void {
-  const { plain } = state.counters;
-  plain.messages_executor_to_framework++;
-  const framework = state.frameworks.get(call.frameworkId);
-  if (framework === undefined || framework.link === null) {
-    plain.invalid_executor_to_framework_messages++;
-    return;
-  }
-  const { executorId, data } = call;
-  toFramework(framework, { type: 'EXECUTOR_MESSAGE', agentId: agent.id, executorId, data }, effects);
-  plain.valid_executor_to_framework_messages++;
 }

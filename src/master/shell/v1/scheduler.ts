@@ -116,7 +116,8 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
     }
     const result = driver.receive(subscription.link, message);
     if (result === 'limited') return respondTooMany(exchange, LIMITED_MS, 'the rate limit of the principal is reached');
-    if (result === 'stopped') return respondText(exchange, 503, STOPPED);
+    // PyMesos gives up after a 503, but subscribes again after a lost connection.
+    if (result === 'stopped') return exchange.abortOn?.(AbortSignal.abort());
     if (result === 'refused') return respondText(exchange, 503, OVERLOADED);
     return driver.afterBackpressure(() => respondText(exchange, 202, ''));
   };
