@@ -143,13 +143,19 @@ export const MODULES: readonly SourceModule[] = [
   impure('daemon', 1),
 
   pure('clients/columns', 0),
+  impure('clients/common', 1),
   impure(
     'clients/cli',
-    1,
+    2,
     { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' },
     { also: ['clients/slurm'] },
   ),
-  impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns', 'charts'] }),
+  impure(
+    'clients/ui',
+    2,
+    { preact: '' },
+    { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns', 'clients/common', 'charts'] },
+  ),
   impure('library', 0),
 
   impure('bin', 0, {}, { otherFolders: ['bench/'] }),

@@ -1,16 +1,13 @@
 /** Finds a job of the master from what a user typed, and the tasks of its instances. */
 import { randomBytes } from 'node:crypto';
 import { invalid, MeteError } from '../../../base/errors.js';
-import { frameworksOfJob, hasEnded, instanceTasks, tasksSince } from '../../columns/jobs.js';
+import { hasEnded } from '../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
-import { LISTS, searchTasks } from '../tasks/task-table.js';
+import { listTasks, tasksOfJob } from '../../common/task-lists.js';
 import { listJobs } from './job-list.js';
-
-/** Most tasks that are read from one list of the master. */
-const MAX_TASKS = 2_000;
 
 /** The part of a generated name that comes from a text. */
 const STEM_LENGTH = 54;
@@ -73,13 +70,6 @@ export async function jobOfText(request: MasterClient, text: string): Promise<Jo
   return job?.name === name ? job : null;
 }
 
-async function listTasks(request: MasterClient, parameters: Readonly<Record<string, string>>): Promise<TaskJson[]> {
-  const tasks: TaskJson[] = [];
-  // In this order, no task is missed that ends meanwhile.
-  for (const list of LISTS) tasks.push(...(await searchTasks(request, list, parameters, MAX_TASKS)).tasks);
-  return tasks;
-}
-
 /** As `jobCalled`, for commands on tasks: null if a task of this name is active or newer, or if jobs cannot be read. */
 export async function jobInsteadOfTask(request: MasterClient, text: string, isTarget = false): Promise<JobView | null> {
   const job = await jobCalled(request, text, isTarget).catch((error: unknown) => {
@@ -95,12 +85,6 @@ export async function jobInsteadOfTask(request: MasterClient, text: string, isTa
     ['task_id', 'task_name'].map((key) => listTasks(request, { search: text, [key]: text })),
   );
   return found.flat().some(isMeant) ? null : job;
-}
-
-/** The tasks of a job that the master knows and has launched since a time in seconds; the oldest first. */
-export async function tasksOfJob(request: MasterClient, job: JobView, since = tasksSince(job)): Promise<TaskJson[]> {
-  const lists = frameworksOfJob(job).map((id) => listTasks(request, { search: `${job.name}.`, framework_id: id }));
-  return instanceTasks(job, (await Promise.all(lists)).flat(), since);
 }
 
 /** Whether a job is one command that runs once, so that its task stands for it. */

@@ -10,7 +10,7 @@ import type {
   AgentListJson,
 } from '../../../protocol/master-responses.js';
 import type { MasterClient } from '../master-client.js';
-import { LISTS } from '../tasks/task-table.js';
+import { LISTS } from '../../common/task-lists.js';
 import type { ClusterObject, ObjectKind } from './records.js';
 import { knownAgents, type KnownAgent } from '../../columns/known-agents.js';
 

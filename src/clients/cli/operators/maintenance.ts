@@ -21,7 +21,7 @@ import { readMoment } from '../moment.js';
 import { clockText } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
-import { searchTasks } from '../tasks/task-table.js';
+import { searchTasks } from '../../common/task-lists.js';
 
 export interface ScheduleFlags extends ChangeFlags {
   /** A time, or a duration from now. */

@@ -8,7 +8,8 @@ import type { MasterClient } from '../master-client.js';
 import { shortIdsAmong } from '../../columns/ids.js';
 import { factLines, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
-import { FAILED, searchTasks, taskTable } from './task-table.js';
+import { searchTasks } from '../../common/task-lists.js';
+import { FAILED, taskTable } from './task-table.js';
 
 const MAX_FRAMEWORKS = 10;
 

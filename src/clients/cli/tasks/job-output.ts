@@ -10,14 +10,15 @@ import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { readJob } from '../jobs/managed/requests.js';
-import { tasksOfJob } from '../lookup/job-tasks.js';
+import { instanceRuns, taskOfInstance } from '../../common/runs.js';
+import { tasksOfJob } from '../../common/task-lists.js';
 import type { MasterClient } from '../master-client.js';
 import type { AgentAccess } from './agent-files.js';
 import { ArrayWatch, isArray } from './array-watch.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
 import { hasStarted, noSandbox, removedText, sandboxOn, TaskAgents } from './sandbox.js';
-import { instanceRuns, taskOfInstance } from './task-runs.js';
+import { runLookupOf } from './task-runs.js';
 import { WholeOutput } from './whole-output.js';
 
 const MIN_PAUSE_MS = 100;
@@ -144,7 +145,7 @@ class LineFollower implements Follower {
   async read(job: JobView): Promise<boolean> {
     const { request, since, start, signal } = this.options;
     const found = await tasksOfJob(request, job, since);
-    const lookup = { request, context: this.context, maxIndices: Infinity };
+    const lookup = runLookupOf({ request, context: this.context, maxIndices: Infinity });
     const latest = this.isFirst && start !== undefined ? await instanceRuns(lookup, job.name, job) : found;
     const wanted = new Set(latest.map(({ id }) => id));
     for (const task of new Set([...latest, ...found])) {

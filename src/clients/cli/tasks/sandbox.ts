@@ -2,9 +2,9 @@
 import { Agent } from 'node:http';
 import { MeteError } from '../../../base/errors.js';
 import { agentReader, tokenPath } from '../../../framework/task/shell/agent-reader.js';
-import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
 import { directoriesOf } from '../../columns/tasks.js';
-import { readAgents } from '../lookup/list-objects.js';
+import { agentOf } from '../../common/runs.js';
 import type { MasterClient } from '../master-client.js';
 import { type AgentAccess, type AgentFiles, type AgentOutputs, filesOfAgent } from './agent-files.js';
 
@@ -14,13 +14,6 @@ export interface Sandbox {
   readonly files: AgentFiles;
   /** The virtual path of the task's directory; null before the executor starts, and after its sandbox was removed. */
   readonly findDirectory: () => Promise<string | null>;
-}
-
-/** The agent of a task, or else the one that has its address now: it may have the same work directory. */
-async function agentOf(request: MasterClient, { slave_id, hostname, port }: TaskJson): Promise<AgentJson | undefined> {
-  const [own] = await readAgents(request, slave_id);
-  if (own !== undefined || hostname === '') return own;
-  return (await readAgents(request)).find((agent) => agent.hostname === hostname && agent.port === port);
 }
 
 export async function filesOfTask(

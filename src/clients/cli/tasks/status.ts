@@ -22,7 +22,8 @@ import { showCluster } from './cluster-status.js';
 import { findRun } from './find-run.js';
 import { filesOfTask } from './sandbox.js';
 import { presentRun, runsCalled } from './task-runs.js';
-import { FAILED, searchTasks, taskTable } from './task-table.js';
+import { searchTasks } from '../../common/task-lists.js';
+import { FAILED, taskTable } from './task-table.js';
 import { volumesOf, volumeText } from '../../columns/known-agents.js';
 
 const KINDS = ['task', 'framework', 'agent'] as const;

@@ -1,17 +1,13 @@
 /** Lists tasks of a framework or agent with their age and reason. */
 import { describeSignal } from '../../../containers/launch/wait-status.js';
-import { exitInResponse, withOfJob } from '../../../protocol/legacy-text.js';
+import { exitInResponse } from '../../../protocol/legacy-text.js';
 import { reasonOf } from '../../columns/tasks.js';
+import { searchTasks } from '../../common/task-lists.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
 import type { MasterClient } from '../master-client.js';
 import { ageText, awaitedText, shortTaskId } from '../object-text.js';
 import { printTable, type TerminalSize } from '../table.js';
-
-const MAX_TASKS = 10;
-
-/** The master's lists of tasks. */
-export const LISTS = ['active', 'unreachable', 'completed'] as const;
 
 /** The states of tasks that ended with a failure, for `state=`. */
 export const FAILED = 'TASK_FAILED,TASK_ERROR,TASK_LOST,TASK_DROPPED,TASK_GONE';
@@ -32,18 +28,6 @@ export function shownReason(task: TaskJson, { isTerminal, columns }: TerminalSiz
   // A task that has failed with code 0 has lost output, which only its message says.
   const isTelling = exitCode !== undefined && (exitCode !== 0 || task.state !== 'TASK_FAILED');
   return isTelling ? `exit status ${exitCode}` : reasonOf(task);
-}
-
-/** Throws the errors of the client. */
-export async function searchTasks(
-  request: MasterClient,
-  list: (typeof LISTS)[number],
-  parameters: Readonly<Record<string, string>>,
-  limit = MAX_TASKS,
-): Promise<TaskListJson> {
-  const query = new URLSearchParams({ ...parameters, limit: String(limit) }).toString();
-  const response = (await request(`/tasks/${list}?${query}`)) as TaskListJson;
-  return { ...response, tasks: response.tasks.map(withOfJob) };
 }
 
 /** Says after a failover that tasks are missing; null if none is. */

@@ -1,11 +1,11 @@
 /** `mete why`: why a job, framework, task or role waits for resources, as the master explains it. */
-import { timeBetween } from '../../../base/duration.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { parseIndices } from '../../../base/index-set.js';
 import type { InstanceView } from '../../../protocol/job-responses.js';
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
 import { frameworkOfInstance } from '../../columns/jobs.js';
+import { backoffText, explainJob, otherReasons } from '../../common/explain-job.js';
 import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -63,8 +63,7 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
   if (waits !== '') sections.push(wrapWords(`It waits for ${printableCell(waits)}.`, width));
   if (plan !== undefined) sections.push(printPlan(plan, width));
   if (forecast !== undefined) sections.push(wrapWords(`Forecast: ${printableCell(forecast.text)}.`, width));
-  const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
-  const lines = others.map(({ text }) => wrapWords(`- ${printableCell(text)}`, width, '  '));
+  const lines = otherReasons(explanation).map((text) => wrapWords(`- ${printableCell(text)}`, width, '  '));
   if (lines.length > 0) sections.push(['Also:', ...lines].join('\n'));
   if (agents.length > 0) {
     const hosts = new Set(agents.map(({ hostname }) => hostname));
@@ -104,40 +103,6 @@ async function noticesOf(request: MasterClient, name: string): Promise<string[]>
   return notices;
 }
 
-type Cause = Pick<ExplanationJson, 'summary' | 'reasons'>;
-
-function causeOf({ name }: JobView, reason: string, text: string): Cause {
-  const isPredicate = /^(waits|has|no longer) /.test(text);
-  return { summary: `Job ${name} ${isPredicate ? '' : 'waits: '}${text}.`, reasons: [{ reason, text }] };
-}
-
-/** `retry`: in seconds since 1970. */
-function backoffText(retry: number): string {
-  return `is in its backoff for another ${timeBetween(Date.now(), Math.max(Date.now(), retry * 1000), Math.ceil)}`;
-}
-
-/** What a job does that needs no resources now. It may have got them since its state was printed. */
-async function progressOf(request: MasterClient, { name, running, failed }: JobView): Promise<Cause | null> {
-  const job = await readJob(request, name, running + failed + MAX_INSTANCES);
-  const {
-    instances,
-    state,
-    message,
-    spec: { hold = false, parallelism = Infinity },
-  } = job;
-  if (state === 'SCHEDULED') return causeOf(job, 'schedule', 'waits for its next run');
-  if (job.waiting === 0 && state !== 'WAITING') return causeOf(job, 'demand-met', 'no longer waits');
-  if (hold) return causeOf(job, 'job', message);
-  if (job.running >= parallelism) return causeOf(job, 'parallelism', `its parallelism is ${parallelism}`);
-  const [next] = instances.filter(({ retry }) => retry !== null).sort((a, b) => a.retry! - b.retry!);
-  if (next !== undefined) return causeOf(job, 'backoff', `instance ${next.index} ${backoffText(next.retry!)}`);
-  const lost = instances.find((instance) => instance.state === 'UNREACHABLE');
-  if (lost !== undefined) return causeOf(job, 'unreachable', `the agent of instance ${lost.index} is unreachable`);
-  const index = instances.find((instance) => instance.state === 'STARTING')?.index;
-  if (index !== undefined) return causeOf(job, 'demand-met', `has its resources: instance ${index} is starting`);
-  return message === '' ? null : causeOf(job, 'job', message);
-}
-
 interface JobIndex {
   readonly job: JobView;
   /** Absent: the job has no instances yet. */
@@ -166,7 +131,7 @@ async function explainInstance(request: MasterClient, { job, instance }: JobInde
     const held = retry !== null && job.spec.hold === true ? [{ reason: 'job', text: job.message }] : [];
     return { summary, reasons: [{ reason, text }, ...held], agents: [] };
   };
-  if (retry !== null) return explanation('backoff', backoffText(retry));
+  if (retry !== null) return explanation('backoff', backoffText(retry, Date.now()));
   const ofTask = state === 'CANCELLED' ? null : await explainTask(request, job, instance);
   return ofTask ?? explanation('demand-met', `does not wait for resources; it is ${state}`);
 }
@@ -188,25 +153,14 @@ export async function explainWaiting(text: string, flags: ShowFlags, context: Co
     context.out('');
   }
 
-  // Jobs share a framework: what another job waits for is of no interest.
-  const query =
-    job === null || job.framework_id === null
-      ? await queryFor(request, text)
-      : new URLSearchParams({ framework: job.framework_id, request: job.request_id, request_role: job.role });
-  let explanation = (await request(`/why?${query.toString()}`).catch((error: unknown) => {
-    if (job === null || !(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+  if (job === null || job.framework_id === null) {
+    return show((await request(`/why?${(await queryFor(request, text)).toString()}`)) as ExplanationJson);
+  }
+  const explanation = await explainJob(request, job, Date.now()).catch((error: unknown) => {
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND' || error.facts.kind === 'NO_SUCH_JOB') throw error;
 
     const reason = 'you may view the job, but not the framework of its principal';
     throw new MeteError('FORBIDDEN', { field: 'job', value: job.name, reason, hint: 'see the ACL view_frameworks' });
-  })) as ExplanationJson;
-  // The framework of jobs leaves the roles that are forbidden to it. That is a result of the wait, not its cause.
-  if (job !== null && explanation.reasons[0]?.reason === 'not-subscribed' && job.message !== '') {
-    explanation = { ...explanation, ...causeOf(job, 'not-subscribed', job.message) };
-  }
-  if (job !== null && explanation.reasons[0]?.reason === 'demand-met') {
-    const { summary, reasons } = (await progressOf(request, job)) ?? explanation;
-    const others = reasons[0]?.reason === 'demand-met' ? explanation.reasons.slice(1) : [];
-    explanation = { ...explanation, summary, reasons: [...reasons.slice(0, 1), ...others] };
-  }
+  });
   show(explanation);
 }

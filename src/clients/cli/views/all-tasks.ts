@@ -6,7 +6,7 @@ import { MeteError } from '../../../base/errors.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
 import type { MasterClient } from '../master-client.js';
-import { LISTS } from '../tasks/task-table.js';
+import { LISTS } from '../../common/task-lists.js';
 import { limitOf, matches, parametersOf, sortKey, type TaskFilters, taskRows } from './task-list.js';
 
 /** Number of tasks that are printed together. */

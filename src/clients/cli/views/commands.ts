@@ -12,7 +12,7 @@ import type { CommandContext } from '../context.js';
 import { shortIdsAmong } from '../../columns/ids.js';
 import { withOutput } from '../output-format.js';
 import { printTable } from '../table.js';
-import { searchTasks } from '../tasks/task-table.js';
+import { searchTasks } from '../../common/task-lists.js';
 import { deviceTable } from './agent-list.js';
 import { BATCH, printAllTasks } from './all-tasks.js';
 import { type View, VIEWS } from './tables.js';

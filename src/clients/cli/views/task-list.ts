@@ -13,7 +13,8 @@ import { shortIdsAmong } from '../../columns/ids.js';
 import { awaitedText, shortTaskId } from '../object-text.js';
 import { collect, flagReader } from '../settings-flags.js';
 import { printTable } from '../table.js';
-import { LISTS, searchTasks, shownReason, WIDE_COLUMNS } from '../tasks/task-table.js';
+import { LISTS, searchTasks } from '../../common/task-lists.js';
+import { shownReason, WIDE_COLUMNS } from '../tasks/task-table.js';
 import { cellOf, headingOf } from './columns.js';
 
 export interface TaskFilters {

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CommandContext } from '../../../../src/clients/cli/context.js';
 import type { MasterClient } from '../../../../src/clients/cli/master-client.js';
-import { findRuns, instanceRuns, type Lookup } from '../../../../src/clients/cli/tasks/task-runs.js';
+import { findRuns, type Lookup } from '../../../../src/clients/cli/tasks/task-runs.js';
+import { instanceRuns } from '../../../../src/clients/common/runs.js';
 import type { JobView } from '../../../../src/protocol/job-responses.js';
 
 test('an instance whose agent has not returned to a new leader is found, and not its former run', async () => {
@@ -22,7 +23,7 @@ test('an instance whose agent has not returned to a new leader is found, and not
       '/jobs/db': { instances },
     };
     const request: MasterClient = (path) => Promise.resolve(responses[path.split('?')[0]!] ?? { tasks: [] });
-    const tasks = await instanceRuns({ request, context: {} as CommandContext, maxIndices: 100 }, 'db', job);
+    const tasks = await instanceRuns({ request, onHistoryError: assert.ifError, maxIndices: 100 }, 'db', job);
     assert.deepEqual(
       tasks.map(({ id }) => id),
       ['db.0.b', 'db.1.c'],
