@@ -50,6 +50,8 @@ export interface UsageJson extends UsedJson {
   readonly name: string;
   /** Of frameworks, whose names may be equal. */
   readonly id?: string;
+  /** Only by job: the name is that of a job of the master, not of another framework. */
+  readonly of_job?: true;
   /** Tasks that ended in the period or run now; the others are parts of them. */
   readonly tasks: number;
   readonly running: number;
@@ -90,7 +92,7 @@ export interface HistoryUsageJson extends PeriodJson {
   readonly by: Grouping;
   /** The largest first. */
   readonly groups: readonly UsageJson[];
-  /** The sum of all groups beyond the limit; absent without any. */
+  /** The sum of all groups beyond the limit or outside of the search; absent without any. */
   readonly others?: UsageJson;
   readonly total: UsageJson;
 }

@@ -111,6 +111,8 @@ export interface InstanceView {
   readonly signal?: number | null;
   /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
   readonly failed_with?: number | null;
+  /** The revision of the job that its task runs, or has run. Absent without a task, and for archived jobs. */
+  readonly revision?: number;
   /** Set while its agent is silent; `healthy` is false then. */
   readonly health_unknown?: boolean;
   /** While an instance of a service has a task, also an unhealthy one. Absent from older masters. */
@@ -143,6 +145,13 @@ export interface VolumeView {
   readonly resource: Readonly<Record<string, unknown>>;
 }
 
+/**
+ * `create`: a new job. `rerun`: the job starts afresh. `adjust`: only live fields change. `redescribe`: the instances
+ * that start later get the new description. `roll`: the instances of a service are replaced. `describe`: a one-time
+ * job gets the description back that a restore has lost.
+ */
+export type ApplyStep = 'describe' | 'none' | 'create' | 'rerun' | 'adjust' | 'redescribe' | 'roll';
+
 /** What `POST /apply` does, or would do, to a job. */
 export interface AppliedJob {
   readonly name: string;
@@ -160,6 +169,8 @@ export interface AppliedJob {
   readonly takes_over?: true;
   /** It lets a job start instances again that had lost a permission, for example by a revocation. */
   readonly unblocks?: true;
+  /** Absent from masters before 0.8.0. */
+  readonly step?: ApplyStep;
   /** Why the empty cluster could not run it. */
   readonly warning?: string | null;
 }
@@ -195,6 +206,8 @@ export interface JobView extends JobSummary {
   /** Names its request in the demand of that framework, for `/why`. */
   readonly request_id: string;
   readonly spec: JobSpec;
+  /** Only with `?applied`, if the client may read secrets: the description that `POST /apply` leaves unchanged. */
+  readonly applied?: JobSpec;
   /** Where a rollback leads. */
   readonly previous: JobSpec | null;
   /** The current version and the last ten before it. Absent from older masters, like `volumes`. */
@@ -207,6 +220,10 @@ export interface JobView extends JobSummary {
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
   readonly instances_total: number;
+  /** Only with `?search`: the number of all matching instances. */
+  readonly instances_found?: number;
+  /** The number of instances that `mete retry` would run now. Absent for archived jobs. */
+  readonly retry_count?: number;
   /** The last runs of a job with a schedule, the latest first. */
   readonly runs: readonly RunView[];
   /** The field that keeps its indices from sharing tasks; null if none does. Absent from older masters. */

@@ -146,6 +146,8 @@ export interface DemandJson {
 export interface FrameworkJson extends FrameworkFields {
   /** Number of tasks by state. */
   readonly tasks: Readonly<Record<TaskState, number>>;
+  /** The parts of `used_resources`. Absent from masters before 0.8.0. */
+  readonly used_by_role?: Readonly<Record<string, ResourceMap>>;
 }
 
 /** An agent that has not reregistered since the last failover. */

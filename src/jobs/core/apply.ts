@@ -4,7 +4,7 @@
  */
 import { ownValue } from '../../base/fields.js';
 import { withFields } from '../../base/with-fields.js';
-import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { AppliedJob, ApplyStep } from '../../protocol/job-responses.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { awaitedJobsOf, isRecurring, predecessorsOf } from './after.js';
@@ -31,15 +31,8 @@ import { announceLimit, keepFormerLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
-/**
- * `create`: a new job. `rerun`: the job starts afresh. `adjust`: only live fields change. `redescribe`: the instances
- * that start later get the new description. `roll`: the instances of a service are replaced. `describe`: a one-time
- * job gets the description back that a restore has lost.
- */
-type Step = 'describe' | 'none' | 'create' | 'rerun' | 'adjust' | 'redescribe' | 'roll';
-
 interface Plan {
-  readonly step: Step;
+  readonly step: ApplyStep;
   readonly spec: JobSpec;
   /** The description replaces the count of `mete scale`. */
   readonly hasCount: boolean;
@@ -202,6 +195,13 @@ function planFor(state: ControllerState, call: Submission, submitted: JobSpec): 
   return typeof step === 'string' ? { step, spec, hasCount, isStopped } : step;
 }
 
+/** The description that a file must have to leave a job as it is. A count of `mete scale` is no part of it. */
+export function appliedSpecOf(job: Job): JobSpec {
+  const spec = latestSpecOf(job);
+  const { count: _, ...withoutCount } = spec;
+  return job.stored.scaled === true ? withoutCount : spec;
+}
+
 /** A file keeps a hold that it does not mention. Only another version ends the hold of a restored service. */
 function keepsHold(call: Submission, before: JobSpec, given: JobSpec): boolean {
   const isFile = call.type === 'APPLY_ALL';
@@ -212,7 +212,7 @@ function keepsHold(call: Submission, before: JobSpec, given: JobSpec): boolean {
 }
 
 /** A new service or schedule adopts the tasks of a lost job. As ever, an unchanged file repeats no one-time job. */
-function stepForLost(job: Job, spec: JobSpec, call: Submission): Step | Refusal {
+function stepForLost(job: Job, spec: JobSpec, call: Submission): ApplyStep | Refusal {
   const { spec: lost } = job.stored;
   const isSameWork = (workHashOf(lost) ?? workHashOf(spec)) === workHashOf(spec) && roleOf(job) === (spec.role ?? '*');
   const hasBegun = [...job.instances.values()].some(({ task, ended }) => (task ?? ended) !== null);
@@ -230,7 +230,7 @@ function stepFor(
   fields: readonly string[],
   isLasting: boolean,
   isStopped: boolean,
-): Step | Refusal {
+): ApplyStep | Refusal {
   const { spec: before, stopped } = job.stored;
   const { name } = spec;
   if (stopped === true && !isStopped) {
@@ -265,6 +265,7 @@ function describe(state: ControllerState, { step, spec, isStopped }: Plan): Appl
     stopped: isStopped,
     was_stopped: wasStopped,
     ...(unblocks ? { unblocks } : {}),
+    step,
   };
 }
 

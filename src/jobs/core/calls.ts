@@ -16,10 +16,11 @@ import {
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
-import { countOf, isBatch, isLost, isOutdated, isService } from './policies.js';
+import { isBatch, isLost, isOutdated, isService } from './policies.js';
 import { noteDeletion } from './restore/deletions.js';
 import { noteSoon } from './restore/take-notes.js';
 import { outdatedText } from './restore/unadopted.js';
+import { retryOf } from './retry.js';
 import { reopenRun, runIfDue, startRun } from './schedule.js';
 import {
   amend,
@@ -202,21 +203,18 @@ function restart(state: ControllerState, job: Job, effects: ControllerEffects): 
   return null;
 }
 
-/** Runs the failed instances again, and those that a stopped job has not run. */
 function retry(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, stopped } = job.stored;
-  const failed = [...job.instances.values()].filter(({ phase }) => phase === 'failed' || phase === 'stopped');
-  const missing = spec.schedule === undefined && stopped === true ? countOf(spec) - job.instances.size : 0;
+  const { count, isRestart } = retryOf(job);
   if (stopped === true && spec.schedule !== undefined) {
     return conflict(`job ${spec.name} is stopped; resume its schedule with mete restart ${spec.name}`);
   }
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; retry it when it has ended`);
-  if (failed.length === 0 && missing <= 0) return conflict(`no instance of job ${spec.name} has failed`);
-  // The instances of one run work on one set of results.
-  const isStale = stopped === true && Object.values(job.stored.inputs ?? {}).some(({ used }) => !used);
-  if (job.instances.size === job.counts.stopped || isStale) return restart(state, job, effects);
+  if (count === 0) return conflict(`no instance of job ${spec.name} has failed`);
+  if (isRestart) return restart(state, job, effects);
   const unmet = unmetCondition(state, job);
   if (unmet !== null) return conflict(`job ${spec.name} ${unmet}`);
+  const failed = [...job.instances.values()].filter(({ phase }) => phase === 'failed' || phase === 'stopped');
   changeSpec(state, job, spec);
   amend(state, job, { stopped: undefined });
   if (lastRunOf(job) !== undefined) reopenRun(state, job);

@@ -28,6 +28,7 @@ import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import { withheldVolumeText } from './restore/first-volumes.js';
 import { listedVolumes } from './restore/own-volumes.js';
 import { keptSizeText, outdatedText, unadoptedText } from './restore/unadopted.js';
+import { retryOf } from './retry.js';
 import {
   type ControllerState,
   type Instance,
@@ -312,6 +313,7 @@ function viewInstance(state: ControllerState, instance: Instance): InstanceView 
     failed_with: instance.failedWith,
     ...(address === null ? {} : { address }),
     ...(isUnknown ? { health_unknown: true } : {}),
+    ...((task ?? last) === null ? {} : { revision: instance.revision }),
   };
 }
 
@@ -362,6 +364,7 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
     volumes: listedVolumes(state, job).map(viewVolume),
     range_obstacle: rangeObstacleOf(stored.spec),
     range_size: job.rangeSize ?? 1,
+    retry_count: retryOf(job).count,
   };
 }
 

@@ -9,6 +9,7 @@ import type { Exchange } from '../../base/exchange.js';
 import { withFields } from '../../base/with-fields.js';
 import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { appliedSpecOf } from '../core/apply.js';
 import { isDryRun, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { withheldVolumeText } from '../core/restore/first-volumes.js';
 import { noticeOf, summarizeJob, viewService, withoutSecrets } from '../core/view.js';
@@ -33,7 +34,7 @@ import { summarizePastJob, viewPastJob } from './past-view.js';
 import { QueueView } from './queue-view.js';
 import { CHANGES, countParameter, parameterIn, type ReadCall, someIndicesIn } from './read-request.js';
 import { listRecords } from './record-route.js';
-import { searchJobs } from './search-jobs.js';
+import { searchInstances, searchJobs } from './search-jobs.js';
 import { createServiceStreams, isWatching } from './service-streams.js';
 import { JobSession } from './session.js';
 import type { FileStore } from './store/file-store.js';
@@ -104,23 +105,30 @@ const READS: Readonly<Record<string, Handler>> = {
     const found = session.find(session.nameOf(name));
     const { indices } = someIndicesIn(exchange);
     const limit = countParameter(exchange, 'limit') ?? LISTED_INSTANCES;
+    const search = parameterIn(exchange, 'search') ?? '';
     if (found === undefined) {
       const by = oneOf(['id', 'display-name', 'no']).read(parameterIn(exchange, 'archived') ?? 'id', 'archived');
       const past = by === 'no' ? undefined : await session.findPast(name, by);
       if (past === undefined) throw notFound(name);
       return respondJson(exchange, {
-        ...viewPastJob(past, limit, indices),
+        ...searchInstances((most) => viewPastJob(past, most, indices), search, limit),
         may_view_tasks: session.mayViewTasks(past.facts),
       });
     }
 
-    const job = queue.complete(session.view(found, limit, indices), found);
+    const job = queue.complete(
+      searchInstances((most) => session.view(found, most, indices), search, limit),
+      found,
+    );
     const view = {
       ...job,
       may_delete_volumes: session.mayDeleteVolumes(found),
       may_view_tasks: session.mayViewTasks(factsOf(found)),
     };
-    if (session.mayReadSecrets(found)) return respondJson(exchange, view);
+    if (session.mayReadSecrets(found)) {
+      const applied = parameterIn(exchange, 'applied') === null ? undefined : appliedSpecOf(found.job);
+      return respondJson(exchange, { ...view, applied });
+    }
 
     const versions = view.versions?.map(({ changes: _changes, ...version }) => version);
     respondJson(exchange, { ...view, spec: withoutSecrets(view.spec), previous: null, versions });

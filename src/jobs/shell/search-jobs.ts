@@ -1,4 +1,6 @@
-/** Selects and orders jobs for a page of `GET /jobs`, without making the summary of each. */
+/** The parameter `search` of `GET /jobs` and `GET /jobs/NAME`. Jobs are selected without making the summary of each. */
+import { matcherOf } from '../../base/search-words.js';
+import type { JobView } from '../../protocol/job-responses.js';
 import { isService } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { isDown, isFailing, stateOf } from '../core/view.js';
@@ -8,7 +10,7 @@ function textOf({ state, job }: FoundJob): string {
   const { spec, principal = '' } = job.stored;
   const shown = isFailing(state, job) ? 'failing' : stateOf(state, job);
   const down = isDown(state, job) ? 'down' : '';
-  return `${spec.name} ${spec.displayName ?? ''} ${roleOf(job)} ${principal} ${shown} ${down}`.toLowerCase();
+  return `${spec.name} ${spec.displayName ?? ''} ${roleOf(job)} ${principal} ${shown} ${down}`;
 }
 
 /** Services and schedules, then what runs, then what waits, then what has ended. */
@@ -21,12 +23,24 @@ function rankOf({ job }: FoundJob): number {
 
 /** The jobs whose name, role, principal or state contains each word; in each rank the latest first. */
 export function searchJobs(jobs: readonly FoundJob[], search: string): FoundJob[] {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const isMatch = (found: FoundJob): boolean => {
-    const text = textOf(found);
-    return words.every((word) => text.includes(word));
-  };
-  const ranked = (words.length === 0 ? jobs : jobs.filter(isMatch)).map((found) => ({ found, rank: rankOf(found) }));
+  const matches = matcherOf(search);
+  const matching = matches === null ? jobs : jobs.filter((found) => matches(textOf(found)));
+  const ranked = matching.map((found) => ({ found, rank: rankOf(found) }));
   ranked.sort((a, b) => a.rank - b.rank || b.found.job.stored.createdMs - a.found.job.stored.createdMs);
   return ranked.map(({ found }) => found);
+}
+
+/**
+ * A job with the first `limit` instances whose name, state, task, agent or message contains each word. `view` returns
+ * the job with a given number of instances.
+ */
+export function searchInstances(view: (limit: number) => JobView, search: string, limit: number): JobView {
+  const matches = matcherOf(search);
+  if (matches === null) return view(limit);
+
+  const job = view(Infinity);
+  const found = job.instances.filter(({ index, state, task_id: task, agent_id: agent, message }) =>
+    matches(`${job.name}.${index} ${state} ${task ?? ''} ${agent ?? ''} ${message}`),
+  );
+  return { ...job, instances: found.slice(0, limit), instances_found: found.length };
 }

@@ -74,6 +74,14 @@ async function read(files: VirtualFiles, query: URLSearchParams): Promise<unknow
   return { data: Buffer.from(data).toString(), offset };
 }
 
+/** The Content-Disposition of a download. A name that is no plain token is also sent in the encoding of RFC 8187. */
+function attachment(path: string): string {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const plain = name.replace(/[^\w.-]/g, '_');
+  const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
+  return `attachment; filename=${plain}${plain === name ? '' : `; filename*=UTF-8''${encoded}`}`;
+}
+
 /** What reads the content of files. */
 const READS: ReadonlySet<FileEndpoint> = new Set(['read', 'download', 'archive'] as const);
 
@@ -123,12 +131,7 @@ export function fileRoutes(
         return;
       }
       const file = await files.open(path);
-      const name =
-        path
-          .split('/')
-          .at(-1)
-          ?.replace(/[^\w.-]/g, '_') ?? 'file';
-      await respondOpenFile(exchange, file, { headers: { 'content-disposition': `attachment; filename=${name}` } });
+      await respondOpenFile(exchange, file, { headers: { 'content-disposition': attachment(path) } });
     }),
   ];
 }

@@ -3,6 +3,7 @@
  * the web UI polls it.
  */
 import { fromMilli } from '../../../resources/amount.js';
+import { resourceModel } from '../../../resources/print-model.js';
 import type { FrameworkJson, OverviewFields } from '../../../protocol/master-responses.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import { ACTIVE_STATES, TERMINAL_STATES, type FrameworkCounters } from '../counters.js';
@@ -102,7 +103,12 @@ export function printOverview(
     ...more,
   };
   const view = (framework: Framework): FrameworkJson =>
-    Object.assign(frameworkFields(framework), demandFields(state, framework), { tasks: countsOf([framework]) });
+    Object.assign(frameworkFields(framework), demandFields(state, framework), {
+      tasks: countsOf([framework]),
+      used_by_role: Object.fromEntries(
+        [...framework.counters.usedByRole].map(([role, sum]) => [role, resourceModel(sum.total())]),
+      ),
+    });
   return printWithLists(() => JSON.stringify(head), {
     frameworks: printViews(active, view),
     completed_frameworks: printViews(completed, view),

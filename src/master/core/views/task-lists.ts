@@ -3,6 +3,7 @@
  * has the number of tasks that match a search, and the latest matches with their framework names and agent addresses.
  */
 import { hostPort } from '../../../base/host-port.js';
+import { matcherOf } from '../../../base/search-words.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { exitOf, viewExit } from '../../../protocol/messages/command-exit.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
@@ -95,11 +96,7 @@ export function* printTaskList(
   search: TaskSearch,
   visibility: Visibility = null,
 ): Generator<string> {
-  const words =
-    search.text
-      ?.toLowerCase()
-      .split(/\s+/)
-      .filter((word) => word !== '') ?? [];
+  const hasWords = matcherOf(search.text ?? '');
   const fits = (task: Task): boolean => {
     if (search.taskId !== undefined && task.id !== search.taskId) return false;
     if (search.taskName !== undefined && task.name !== search.taskName) return false;
@@ -107,11 +104,10 @@ export function* printTaskList(
     if (search.since !== undefined && (task.statuses.at(-1)?.timestamp ?? Infinity) < search.since) return false;
     if (search.agentId !== undefined && task.agentId !== search.agentId) return false;
     if (search.executorId !== undefined && (task.executorId ?? task.id) !== search.executorId) return false;
-    if (words.length === 0) return true;
+    if (hasWords === null) return true;
     const { hostname, port } = agentAddress(state, task.agentId);
     const { id, name, state: is, role, framework } = task;
-    const text = `${id}\n${name}\n${is}\n${role}\n${framework.info.name}\n${hostPort(hostname, port)}`.toLowerCase();
-    return words.every((word) => text.includes(word));
+    return hasWords(`${id}\n${name}\n${is}\n${role}\n${framework.info.name}\n${hostPort(hostname, port)}`);
   };
   const found: Task[] = [];
   let count = 0;

@@ -100,7 +100,8 @@ function periodOf(query: Query, nowMs: number, coverage: Coverage, firstStartMs 
 const listTasks: Respond = async (history, query, read, isWanted) => {
   const limit = read('limit', integer({ min: 1, max: MAX_TASKS })) ?? LISTED_TASKS;
   const after = read('after', { read: (text) => parseCursor(String(text)) });
-  const [reader, coverage] = await history.read((now) => new TaskListReader({ ...query, limit, after }, now), isWanted);
+  const list = { ...query, limit, after, search: read('search', TEXT) };
+  const [reader, coverage] = await history.read((now) => new TaskListReader(list, now), isWanted);
   const { records, next } = reader.result();
   const head = JSON.stringify({ ...periodOf(query, reader.nowMs, coverage), next });
   return printWithLists(() => head, { tasks: printViews(records, (record) => viewRecord(record, query)) });
@@ -110,7 +111,7 @@ const sumUsage: Respond = async (history, query, read, isWanted) => {
   const by = read('by', oneOf(GROUPINGS)) ?? 'role';
   const limit = read('limit', integer({ min: 1, max: MAX_GROUPS })) ?? MAX_GROUPS;
   const slots = read('slots', integer({ min: 1, max: MAX_SLOTS })) ?? 0;
-  const usage = { ...query, by, limit, slots };
+  const usage = { ...query, by, limit, slots, search: read('search', TEXT) };
   const [reader, coverage] = await history.read((now, begin) => new UsageReader(usage, now, begin), isWanted);
   const { groups, ...sums } = await reader.result();
   const head = JSON.stringify({ ...periodOf(query, reader.nowMs, coverage, reader.firstStartMs), ...sums });
@@ -145,5 +146,8 @@ export function historyRoutes({ access, leadershipStatus, history }: HistoryRout
       if (isWanted) await respondPieces(exchange, pieces);
     },
   });
-  return [route('/history/tasks', ['after'], listTasks), route('/history/usage', ['by', 'slots'], sumUsage)];
+  return [
+    route('/history/tasks', ['after', 'search'], listTasks),
+    route('/history/usage', ['by', 'slots', 'search'], sumUsage),
+  ];
 }

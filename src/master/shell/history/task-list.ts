@@ -3,6 +3,7 @@
  * between two requests keeps its place, so none is listed twice.
  */
 import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
+import { matcherOf } from '../../../base/search-words.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import type { HistoryTaskJson } from '../../../protocol/history-responses.js';
 import { viewExit } from '../../../protocol/messages/command-exit.js';
@@ -28,6 +29,8 @@ export interface Cursor extends Position {
 export interface ListQuery extends Query {
   readonly limit: number;
   readonly after?: Cursor | undefined;
+  /** Words that the texts of a task must contain. */
+  readonly search?: string | undefined;
 }
 
 interface Entry extends Position {
@@ -58,6 +61,10 @@ function compare(a: Position, b: Position): number {
   return b.endMs - a.endMs || b.startMs - a.startMs || (a.key < b.key ? -1 : a.key > b.key ? 1 : 0);
 }
 
+function textOf({ id, name, owner, agent, state, reason, message }: HistoryRecord): string {
+  return [id, name, owner.job, owner.role, userOf(owner), addressOf(agent), state, reason, message].join('\n');
+}
+
 export class TaskListReader implements Reader {
   private readonly entries: Entry[] = [];
   private readonly matches: (record: HistoryRecord) => boolean;
@@ -69,7 +76,9 @@ export class TaskListReader implements Reader {
     private readonly query: ListQuery,
     readonly nowMs: number,
   ) {
-    this.matches = filterOf(query);
+    const passes = filterOf(query);
+    const hasWords = matcherOf(query.search ?? '');
+    this.matches = hasWords === null ? passes : (record) => passes(record) && hasWords(textOf(record));
     this.atMs = query.after?.atMs ?? nowMs;
   }
 

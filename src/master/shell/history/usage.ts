@@ -1,4 +1,5 @@
 /** Who used what: sums the records of a period by role, user, job, framework or agent. */
+import { matcherOf } from '../../../base/search-words.js';
 import type { Grouping, HistoryUsageJson, UsageJson } from '../../../protocol/history-responses.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import { hasReleasedResources } from '../../core/usage.js';
@@ -15,6 +16,8 @@ export interface UsageQuery extends Query {
   readonly limit: number;
   /** Parts of the period in time lines; 0: none. */
   readonly slots: number;
+  /** Words that the name of a listed group must contain. The other groups count as `others`. */
+  readonly search?: string | undefined;
 }
 
 /** Bounds the memory of a query; further groups are one sum. */
@@ -31,6 +34,8 @@ class Group {
   tasks = 0;
   running = 0;
   failed = 0;
+  /** Whether it is a job of the master, rather than a framework that counts as a job. */
+  isJob = false;
   readonly usage = new UsageSum();
   /** Cpus in thousandths, multiplied by the part of the slot. */
   readonly timeline: Float64Array | null;
@@ -99,6 +104,7 @@ export class UsageReader implements Reader {
   add(record: HistoryRecord): void {
     if (!this.matches(record)) return;
     const group = this.groupOf(record);
+    group.isJob ||= this.query.by === 'job' && group !== this.others && record.owner.runsJobs === true;
     this.firstStartMs = Math.min(this.firstStartMs, record.startMs);
     group.usage.add(record.amounts, msWithin(this.query, record));
     if (record.endMs < this.query.untilMs) group.count(record.state, record.tasks);
@@ -107,7 +113,8 @@ export class UsageReader implements Reader {
 
   /** The most expensive groups come first; without prices, those with the most cpu-hours. */
   async result(): Promise<Pick<HistoryUsageJson, 'by' | 'groups' | 'others' | 'total'>> {
-    const { by, limit, slots, prices } = this.query;
+    const { by, limit, slots, prices, search = '' } = this.query;
+    const hasWords = matcherOf(search);
     const slices = new Slices();
     const total = new Group('', undefined, slots);
     total.include(this.others);
@@ -121,18 +128,19 @@ export class UsageReader implements Reader {
     ranked.sort((a, b) => b.size - a.size || (a.group.name < b.group.name ? -1 : 1));
     const groups: UsageJson[] = [];
     for (const { group } of ranked) {
-      if (groups.length < limit) groups.push(this.view(group));
+      if (groups.length < limit && (hasWords?.(group.name) ?? true)) groups.push(this.view(group));
       else this.others.include(group);
       if (slices.isOver) await slices.pause();
     }
-    const others = this.hasOthers || ranked.length > limit ? { others: this.view(this.others) } : {};
+    const others = this.hasOthers || ranked.length > groups.length ? { others: this.view(this.others) } : {};
     return { by, groups, ...others, total: this.view(total) };
   }
 
-  private view({ name, id, tasks, running, failed, usage, timeline }: Group): UsageJson {
+  private view({ name, id, isJob, tasks, running, failed, usage, timeline }: Group): UsageJson {
     return {
       name,
       ...(id === undefined ? {} : { id }),
+      ...(isJob ? { of_job: true } : {}),
       tasks,
       running,
       failed,

@@ -9,7 +9,7 @@ import type { TaskId } from '../../../../protocol/schema/schema.js';
 import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { isStrictSubrole } from '../../../../resources/role-name.js';
 import { knownRoles } from '../../frameworks/roles.js';
-import type { Framework, Task } from '../../state.js';
+import type { Framework, MasterState, Task } from '../../state.js';
 import { indicesOf } from '../../tasks/ranges.js';
 import { seconds } from '../json.js';
 import { explainFramework, type WhyContext } from './framework.js';
@@ -100,8 +100,8 @@ function* explainTaskOf(context: WhyContext, text: string, framework: string | n
 }
 
 /**
- * Explains why a role is waiting, using its longest-waiting framework as the example. Also lists the role's frameworks
- * with the times of their last offers.
+ * Explains why a role is waiting, using its longest-waiting framework, or the first job of that, as the example.
+ * Also lists the role's frameworks with the times of their last offers.
  */
 function* explainRole(context: WhyContext, text: string): Generator<'', ExplanationJson> {
   const { state, visibility } = context;
@@ -111,7 +111,9 @@ function* explainRole(context: WhyContext, text: string): Generator<'', Explanat
   const role = { name, share, quota: { guarantee: quantitiesToRecord(guarantees), limit: quantitiesToRecord(limits) } };
   const frameworks = visibleFrameworks(context)
     .filter(({ id, roles }) => state.frameworks.has(id) && roles.has(name))
-    .sort((a, b) => rankIn(name, a) - rankIn(name, b) || waitingSince(a) - waitingSince(b));
+    .map((framework) => ({ framework, rank: rankIn(state, name, framework) }))
+    .sort((a, b) => a.rank - b.rank || waitingSince(a.framework) - waitingSince(b.framework))
+    .map(({ framework }) => framework);
   const list = frameworks.slice(0, MAX_LISTED).map(({ id, info, lastOfferMs }) => ({
     id,
     name: info.name,
@@ -125,15 +127,29 @@ function* explainRole(context: WhyContext, text: string): Generator<'', Explanat
     const hint = below.length === 0 ? '' : ` Ask for a role below it: ${below.map(cutName).join(', ')}.`;
     return { summary: `Role ${cutName(name)}: ${why}.${hint}`, role, frameworks: [], reasons, agents: [] };
   }
-  const own = yield* explainFramework(context, first, [name]);
+  const job = context.request ?? firstJobIn(state, name, first);
+  const own = yield* explainFramework({ ...context, request: job }, first, [name]);
   const among = ` Of ${frameworks.length} frameworks in role ${cutName(name)} it has waited longest.`;
-  const summary = own.summary + (frameworks.length === 1 ? '' : among);
+  const summary = own.summary + (frameworks.length === 1 || job !== undefined ? '' : among);
   return { ...own, summary, role, frameworks: list };
 }
 
+/** Only the explanation of a single job knows the rules of the queue. Returns the request that comes first in it. */
+function firstJobIn({ allocator: { queue } }: MasterState, role: string, framework: Framework): string | undefined {
+  const client = { frameworkId: framework.id, role };
+  if (!queue.has(client)) return undefined;
+
+  const positionOf = queue.positions();
+  const ids = (queue.demand(client, undefined).requests ?? []).flatMap(({ id, wanted }) =>
+    wanted > 0 ? (id ?? []) : [],
+  );
+  return ids.sort((a, b) => positionOf(client, a) - positionOf(client, b))[0];
+}
+
 /** A sort key: 0 if the framework wants offers in this role, so that it is listed first; otherwise 1. */
-function rankIn(role: string, { active, suppressedRoles }: Framework): number {
-  return active && !suppressedRoles.has(role) ? 0 : 1;
+function rankIn({ allocator }: MasterState, role: string, { id, active, suppressedRoles }: Framework): number {
+  const hasNoJobWaiting = allocator.queue.wantedTasks({ frameworkId: id, role }) === 0;
+  return active && !suppressedRoles.has(role) && !hasNoJobWaiting ? 0 : 1;
 }
 
 function waitingSince({ lastOfferMs, reregisteredMs }: Framework): number {
