@@ -301,9 +301,12 @@ suite('a native launcher', built, () => {
     const nobody = findUser('nobody');
     chownSync(directory, nobody.uid, nobody.gid);
     const { uid, gid } = nobody;
-    const child = spawn(program, [directory, '5000'], { uid, gid, stdio: ['ignore', 'pipe', 'inherit'] });
+    // The checkout may be below a folder that only root can enter.
+    const copy = join(directory, '..', 'launcher');
+    copyFileSync(program, copy);
+    const child = spawn(copy, [directory, '5000'], { uid, gid, stdio: ['ignore', 'pipe', 'inherit'] });
     await once(child.stdout, 'data');
-    const launcher = await open(directory);
+    const launcher = await open(directory, { program: copy });
     const writable = join(directory, 'stdout');
     const launch = place.shell('id -u', { stdout: writable, stderr: undefined });
     assert.equal(await (await launcher.start(launch)).ended, 0);
