@@ -39,6 +39,13 @@ export class RateLimitError extends Error {
   }
 }
 
+class LostResponse extends Error {}
+
+/** Whether a change of jobs has got no response, so the master may have made it. Repeating it could run work twice. */
+export function isResponseLost(error: unknown): boolean {
+  return error instanceof MeteError && error.cause instanceof LostResponse;
+}
+
 export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
 
 /**
@@ -66,7 +73,7 @@ export function clientFor(
         if (!isUnavailable(error)) throw error;
         found = null;
         // The leader may have changed since the last request.
-        if (isKnown) return send(path, body, read);
+        if (isKnown && !isResponseLost(error)) return send(path, body, read);
         throw error;
       }
     }
@@ -237,6 +244,9 @@ async function* chunksOf(
 }
 
 const NOT_CONNECTED = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'];
+const CUT_OFF = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT'];
+/** A proxy has forwarded the request, but has no response. */
+const BAD_GATEWAY = [502, 504];
 
 const SILENT_HINT = 'check the address, and the log of that master: it may be busy, or have no registry; then retry';
 
@@ -277,6 +287,13 @@ async function request(address: string, path: string, options: RequestOptions, b
     if (hint === undefined) return unavailable(reason, error);
     return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
   };
+  const orLost = (failed: MeteError): MeteError => {
+    if (body === undefined || !/^\/(?:jobs|apply)\b/.test(path)) return failed;
+    const hint = 'the master may have made the change; check that with mete jobs before you retry';
+    const { reason } = failed;
+    const cause = new LostResponse(reason, { cause: failed });
+    return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause });
+  };
   const isRaw = body instanceof URLSearchParams || body instanceof Uint8Array;
   const deadline = deadlineAfter(timeoutMs, cancel);
   let response: HttpResponse;
@@ -295,11 +312,13 @@ async function request(address: string, path: string, options: RequestOptions, b
     response = await sendRequest(tls, url, { headers, ...call, signal, server: 'master' });
     text = response.ok && read !== undefined ? '' : await textOf(response, deadline);
   } catch (error) {
-    const isRefused = (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' && flagName.startsWith('--');
+    const { code = '' } = error as NodeJS.ErrnoException;
+    const isRefused = code === 'ECONNREFUSED' && flagName.startsWith('--');
     const failed = failure(error, isRefused ? await hintAtOwnAddress(address) : null);
     // The others name a dead leader until its session has expired.
     const wasLeader = redirects > 0 || isElected;
-    throw wasLeader && mayRepeat(error, body, deadline) ? leaderless(failed.reason) : failed;
+    if (wasLeader && mayRepeat(error, body, deadline)) throw leaderless(failed.reason);
+    throw deadline.signal.aborted || CUT_OFF.includes(code) ? orLost(failed) : failed;
   } finally {
     deadline.stop();
   }
@@ -333,7 +352,8 @@ async function request(address: string, path: string, options: RequestOptions, b
   }
 
   const reason = `HTTP status ${response.status} for ${path}: ${excerpt}`;
-  throw refused.facts.kind === 'NO_LEADER' ? leaderless(reason) : unavailable(reason);
+  if (refused.facts.kind === 'NO_LEADER') throw leaderless(reason);
+  throw BAD_GATEWAY.includes(response.status) ? orLost(unavailable(reason)) : unavailable(reason);
 }
 
 /** The response to a request; null if the master does not know the object, or the path. */

@@ -8,6 +8,7 @@ import { MAX_NICE } from '../../protocol/job-limits.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
 import { refusesEnvPattern, refusesNice, withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { submitOnce } from '../cli/jobs/managed/submit-once.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
 import { checkClusters, withJobUser } from './cluster.js';
@@ -172,31 +173,29 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
 }
 
 /** Repeats a submission without what an older master refuses. */
-async function post(request: MasterClient, path: string, job: NewJob): Promise<unknown> {
+async function post(request: MasterClient, query: string, job: NewJob): Promise<unknown> {
   try {
-    return await request(path, job);
+    return await submitOnce(request, job, query);
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
-    if (refusesEnvPattern(error.reason)) return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
+    if (refusesEnvPattern(error.reason))
+      return submitOnce(request, { ...job, envPatterns: formerPatterns(job.envPatterns) }, query);
 
     const { nice, ...rest } = job;
     if (nice === undefined || !refusesNice(error.reason)) throw error;
 
-    const summary = (await post(request, path, rest)) as JobSummary;
+    const summary = (await post(request, query, rest)) as JobSummary;
     return { ...summary, warning: summary.warning ?? '--nice has no effect, since the master is older than 0.4.0' };
   }
 }
 
-/** The key makes a repeated request harmless. It needs no secrecy, and node:crypto would delay the start. */
 export async function submit(
   request: MasterClient,
   job: NewJob,
   options: Options,
 ): Promise<JobSummary & { number: number }> {
-  const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
-  const path = `/jobs?key=${key}${singleton}`;
-  const summary = (await post(request, path, job)) as JobSummary & { number: number };
+  const summary = (await post(request, singleton, job)) as JobSummary & { number: number };
 
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
   const { shortage = null } = withShortage(summary);

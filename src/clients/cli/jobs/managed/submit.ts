@@ -27,6 +27,7 @@ import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
 import { changeJob, checkPermitted, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
+import { submitOnce } from './submit-once.js';
 
 /** The least time between two lines of progress, and until the reason for waiting is printed. */
 const PROGRESS_MS = 3_000;
@@ -131,7 +132,7 @@ async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: Com
   const { name, restart, schedule } = spec;
   const former = restart === 'always' || schedule !== undefined ? await findJob(request, name) : null;
   const isSameKind = restart === 'always' ? former?.service : typeof former?.schedule === 'string';
-  if (former === null || isSameKind !== true) return (await request('/jobs', spec)) as JobSummary;
+  if (former === null || isSameKind !== true) return (await submitOnce(request, spec)) as JobSummary;
   const job = (await request(`/jobs/${name}?version=${former.version}`, spec)) as JobSummary;
 
   const isTakenOver = job.principal !== former.principal;
@@ -223,13 +224,13 @@ async function createNamed(request: MasterClient, spec: JobSpec, given: string |
   const former = given === undefined || !NAME.test(given) ? undefined : await findJob(request, given);
   if (former === null || (former !== undefined && yieldsName(former))) {
     try {
-      return (await request('/jobs', { ...spec, name: given })) as JobSummary;
+      return (await submitOnce(request, { ...spec, name: given })) as JobSummary;
     } catch (error) {
       // Another command was faster, or the job is that of another principal.
       if (!(error instanceof MeteError) || !['NOT_AVAILABLE', 'FORBIDDEN'].includes(error.code)) throw error;
     }
   }
-  return (await request('/jobs', spec)) as JobSummary;
+  return (await submitOnce(request, spec)) as JobSummary;
 }
 
 /**
