@@ -135,9 +135,8 @@ async function submit(
   if (isAsked) checkFields(given);
 
   const client = await connectJobs(task, context);
-  const waits = isAsked && flags.fields['restart'] !== 'always' && flags.fields['schedule'] === undefined;
   const maxBytes = (): Promise<number> => maxInputBytes(client, !isAsked);
-  const input = await saveInput({ given: task.stdin, waits, maxBytes, directory }, context);
+  const input = await saveInput({ given: task.stdin, maxBytes, directory }, context);
   if (input !== null && !isAsked && task.stdin === undefined) {
     context.err('mete: standard input is sent to the command; < /dev/null sends none');
   }

@@ -1,5 +1,4 @@
 /** The standard input of a command, as a file that travels with it. */
-import { once } from 'node:events';
 import { accessSync, constants, createWriteStream, fstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -21,8 +20,10 @@ export function inputFile(path: string): PackedFile {
   }
 }
 
-/** Programs often start mete with a pipe to which they never write. */
+/** After this silence, `mete` says that it waits for a pipe. It takes a socket, as Node gives its children, as unused. */
 const SILENCE_MS = 1_000;
+/** A pipe may be unused, too, as under Python's `subprocess`. Only its writer knows, so the user must decide. */
+const MOST_SILENCE_MS = 30_000;
 
 /** A smaller input needs no request for the limit. */
 const UNCHECKED_BYTES = 2 ** 20;
@@ -30,32 +31,45 @@ const UNCHECKED_BYTES = 2 ** 20;
 export interface InputOptions {
   /** `--stdin` */
   readonly given: string | undefined;
-  /** Whether to wait for the first data of a shell's pipe. */
-  readonly waits: boolean;
   /** Reading stops beyond this size, so that an endless input is rejected as too large. */
   readonly maxBytes: () => Promise<number>;
   /** For the copy. */
   readonly directory: () => string;
 }
 
+async function isSilentFor(first: Promise<unknown>, ms: number): Promise<boolean> {
+  let timer: NodeJS.Timeout | undefined;
+  const silence = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, ms, true)));
+  return Promise.race([first.then(() => false), silence]).finally(() => clearTimeout(timer));
+}
+
+/** Waits for the first data of standard input, or its end. Throws MeteError INVALID_ARGUMENT if a pipe stays silent. */
+async function isUsed(first: Promise<unknown>, err: CommandContext['err']): Promise<boolean> {
+  if (!(await isSilentFor(first, SILENCE_MS)) || fstatSync(0).isFile()) return true;
+  if (!fstatSync(0).isFIFO()) {
+    err('mete: standard input is silent, so the command gets none; --stdin - waits for it');
+    return false;
+  }
+
+  const seconds = MOST_SILENCE_MS / 1000;
+  const ways = '--stdin - waits without a limit, and < /dev/null sends none';
+  err(`mete: waiting for standard input, for up to ${seconds} s; ${ways}`);
+  if (!(await isSilentFor(first, MOST_SILENCE_MS - SILENCE_MS))) return true;
+  throw invalid('standard input', undefined, `its pipe was silent for ${seconds} s, so nothing was submitted`, ways);
+}
+
 /** Standard input for a command that starts later; null if there is none. Throws MeteError INVALID_ARGUMENT. */
 export async function saveInput(options: InputOptions, { openInput, err }: CommandContext): Promise<PackedFile | null> {
-  const { given, waits, maxBytes, directory } = options;
+  const { given, maxBytes, directory } = options;
   if (given !== undefined && given !== '-') return inputFile(given);
   const input = given === undefined && isatty(0) ? null : (openInput?.() ?? null);
   if (input === null) return null;
   const chunks = input[Symbol.asyncIterator]();
   const first = chunks.next();
-  const silence = new AbortController();
-  // The timer also keeps the process alive, which standard input does not.
-  const timer = setInterval(() => silence.abort(), SILENCE_MS);
+  // Standard input does not keep the process alive.
+  const timer = setInterval(() => undefined, SILENCE_MS);
   try {
-    const isSilent = await Promise.race([first.then(() => false), once(silence.signal, 'abort').then(() => true)]);
-    if (isSilent && given === undefined && !fstatSync(0).isFile()) {
-      const goesOn = waits && fstatSync(0).isFIFO();
-      err(`mete: ${goesOn ? 'waiting for standard input; < /dev/null sends none' : SILENT_INPUT}`);
-      if (!goesOn) return null;
-    }
+    if (given === undefined && !(await isUsed(first, err))) return null;
     if ((await first).done === true) return null;
     const path = join(directory(), INPUT_FILE);
     let limit = UNCHECKED_BYTES;
@@ -76,5 +90,3 @@ export async function saveInput(options: InputOptions, { openInput, err }: Comma
     clearInterval(timer);
   }
 }
-
-const SILENT_INPUT = 'standard input is silent, so the command gets none; --stdin - waits for it';
