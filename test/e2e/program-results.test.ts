@@ -121,7 +121,7 @@ test('a fetch that fails on the client says why', async () => {
 test('a linked package is fetched without its secrets and ignored files', { skip }, async () => {
   install('linked', "module.exports = require('fs').readFileSync(__dirname + '/data.txt', 'utf8');", {}, 'linked');
   const secrets = ['.env', '.env.local', '.npmrc', 'private.txt', 'tls/server.key'];
-  project.write(Object.fromEntries(secrets.map((name) => [`linked/${name}`, 'LINKED-SECRET PRIVATE KEY-----'])));
+  project.write(Object.fromEntries(secrets.map((name) => [`linked/${name}`, '_auth=LINKED-SECRET PRIVATE KEY-----'])));
   project.write({ 'linked/data.txt': 'data' });
   symlinkSync('.env', join(project.directory, 'linked/settings'));
   symlinkSync('../linked', join(project.directory, 'node_modules/linked'));

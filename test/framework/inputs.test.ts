@@ -133,10 +133,10 @@ test('a directory that cannot be read is an error, not empty', async () => {
   for (const folder of [closed, ...ignored]) chmodSync(folder, 0);
   await asNobody(async () => {
     const message = /input ".*shared\/closed": it cannot be read: EACCES.*check its permissions/;
-    for (const word of ['shared', 'shared/closed']) {
+    for (const word of ['shared', 'shared/closed', 'shared/**/*.txt']) {
       await assert.rejects(names([word]), { code: 'INVALID_ARGUMENT', message }, word);
     }
-    assert.deepEqual(await names(['shared/**/*.txt']), ['shared/open.txt:1'], 'patterns skip it');
+    assert.deepEqual(await names(['shared/*.txt']), ['shared/open.txt:1'], 'this pattern does not enter it');
   });
   chmodSync(closed, 0o755);
   await asNobody(async () => assert.deepEqual(await names(['shared']), ['shared/open.txt:1']));
@@ -149,7 +149,7 @@ test('a link in an input directory that leads nowhere is an error, not empty', a
   symlinkSync('/no/such/lock', join(root, 'links/.#a.txt'));
   assert.deepEqual(await names(['links']), ['links/a.txt:1'], 'hidden files are no inputs');
   symlinkSync('/no/such/file', join(root, 'links/b.txt'));
-  const message = /b\.txt": it cannot be read: ENOENT.*remove this link, or restore its target; the pattern/;
+  const message = /b\.txt": it cannot be read: ENOENT.*remove this link, or restore its target/;
   await assert.rejects(names(['links']), { code: 'INVALID_ARGUMENT', message });
   assert.deepEqual(await names(['links/**']), ['links/a.txt:1'], 'patterns skip it');
   rmSync(join(root, 'links'), { recursive: true });

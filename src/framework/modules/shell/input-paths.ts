@@ -1,6 +1,6 @@
 /** The files for which a word of `--input` stands: a file, a directory, or a glob pattern for both. */
 import { type readdirSync, statSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import { globSync, isDynamicPattern } from 'tinyglobby';
 import { counted } from '../../../base/counted.js';
 import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
@@ -15,6 +15,8 @@ export type Warn = (text: string) => void;
 
 /** The directory for recovered files in each ext4 file system. Only root can read it. */
 const RECOVERED = 'lost+found';
+
+const UNREADABLE_HINT = 'check its permissions, or leave it out with .meteignore';
 
 function walkOf(warn: Warn | undefined, more: Partial<WalkOptions>): TreeWalk {
   return new TreeWalk({
@@ -41,7 +43,7 @@ function filesIn(directory: string, warn: Warn | undefined): string[] {
     if (basename(path) === RECOVERED || error.code === 'ELOOP') return;
 
     const check = error.code === 'ENOENT' ? 'remove this link, or restore its target' : 'check its permissions';
-    throw unreadable(path, `${check}; the pattern ${join(directory, '**')} skips it`, error);
+    throw unreadable(path, `${check}, or leave it out with .meteignore`, error);
   };
   const hidden: string[] = [];
   const omits = (name: string): boolean => {
@@ -83,8 +85,8 @@ function direntOf(path: string, isFolder: boolean): object {
 }
 
 /**
- * A pattern names its files, whether a shell expands it or mete, so it also sends ignored ones. It skips directories
- * that cannot be read, which the user could not exclude. The library only matches; it gets its entries from the walker.
+ * A pattern names its files, whether a shell expands it or mete, so it also sends ignored ones. The library only
+ * matches; it gets its entries from the walker.
  */
 function matchesOf(word: string, warn: Warn | undefined): string[] {
   const folders = new Map<string, TreeNode>();
@@ -92,9 +94,10 @@ function matchesOf(word: string, warn: Warn | undefined): string[] {
   let dirents: object[] = [];
   let failure: Error | undefined;
 
-  // A file that cannot be read is an error later, if it matches.
+  // What cannot be read is an error later, if the pattern matches or enters it.
   const onUnreadable = (path: string): void => {
-    if (orElse(() => statSync(pathOf(path)).isFile(), false)) dirents.push(direntOf(path, false));
+    const found = orElse(() => statSync(pathOf(path)), null);
+    if (found !== null && basename(path) !== RECOVERED) dirents.push(direntOf(path, found.isDirectory()));
   };
   const walk = walkOf(warn, { onUnreadable });
 
@@ -116,7 +119,7 @@ function matchesOf(word: string, warn: Warn | undefined): string[] {
       enter(resolve(folder));
     } catch (error) {
       // The library would take any error for an empty directory.
-      if (whyUnsendable(error) === null) failure ??= unreadable(resolve(folder), 'try again', error);
+      if (whyUnsendable(error) === null) failure ??= unreadable(resolve(folder), UNREADABLE_HINT, error);
     }
     return dirents;
   };

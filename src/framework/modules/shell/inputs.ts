@@ -4,7 +4,8 @@
  * is launched.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { constants, gunzipSync } from 'node:zlib';
 import { defined } from '../../../base/defined.js';
@@ -13,6 +14,7 @@ import { orElse } from '../../../base/or-else.js';
 import { compareUtf8 } from '../../../base/utf8.js';
 import { MeteError } from '../../../base/errors.js';
 import type { InputFile } from '../../../modules/definition.js';
+import { type FileInFolder, refuseCredentials } from '../../task/shell/credentials.js';
 import { inputPathsOf, unreadable, type Warn } from './input-paths.js';
 
 /** Maximum number of input files, copies included. */
@@ -22,12 +24,24 @@ const BATCH_SIZE = 256;
 
 /**
  * Finds the input files. A word is a file, a directory (all files below it except hidden ones) or a glob pattern for
- * both. `copies` repeats the list. With `onIgnored`, `.meteignore` applies.
+ * both. `copies` repeats the list. With `onIgnored`, `.meteignore` applies, and directories must not have credentials.
  * Throws MeteError INVALID_ARGUMENT or LIMIT_EXCEEDED.
  */
 export async function gatherInputs(words: readonly string[], copies = 1, onIgnored?: Warn): Promise<InputFile[]> {
   const found = new Set<string>();
-  for (const word of words) for (const path of inputPathsOf(word, onIgnored)) found.add(path);
+  const named: string[] = [];
+  const unnamed: FileInFolder[] = [];
+  for (const word of words) {
+    const folder = resolve(word);
+    const isFolder = orElse(() => statSync(pathOf(folder)).isDirectory(), false);
+    for (const path of inputPathsOf(word, onIgnored)) {
+      found.add(path);
+      if (isFolder) unnamed.push({ folder, path });
+      else named.push(path);
+    }
+  }
+  if (onIgnored !== undefined) refuseCredentials('input', named, unnamed);
+
   const paths = [...found].sort(compareUtf8);
   if (paths.length * copies > MAX_INPUTS) {
     throw new MeteError('LIMIT_EXCEEDED', {

@@ -44,7 +44,13 @@ export function staysAtHome(path: string, isFolder: boolean, module: string): bo
 /** The files below a folder, without hidden ones and packages. */
 function filesIn(folder: string, allowedPaths?: readonly string[]): string[] {
   const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
-  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits, allowedPaths });
+  const walk = new TreeWalk({
+    base: process.cwd(),
+    keepsLinks: false,
+    omits,
+    allowedPaths,
+    onUnreadable: () => undefined,
+  });
   const entries = orElse(() => [...walk.entriesOf(folder, '')], []);
   return entries.filter(({ kind }) => kind === 'file').map(({ name }) => name);
 }

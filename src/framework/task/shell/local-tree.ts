@@ -1,10 +1,11 @@
 /** Lists the files, folders and links of this machine that a sandbox gets. */
 import { basename, isAbsolute, join, posix, resolve } from 'node:path';
-import { errorMessage, invalid } from '../../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
 import { shownAs } from '../../../base/file-names.js';
 import { printableCell } from '../../../base/printable.js';
 import { CONTENT_ARCHIVE } from '../../../protocol/file-store.js';
 import { PACKAGES_FOLDER } from '../../modules/worker/sent-code.js';
+import { type FileInFolder, refuseCredentials } from './credentials.js';
 import { pathBelow } from './ignore-rules.js';
 import type { TreeEntry } from './tree-entry.js';
 import { TreeWalk, type WalkOptions } from './tree-walk.js';
@@ -60,7 +61,10 @@ function isPresent(tree: ReadonlyMap<string, TreeEntry>, { kind, name, path }: T
   throw new Error(`the sandbox has another file called ${other.name}`);
 }
 
-/** The entries of the sources, each once and with folders before their contents. Throws MeteError INVALID_ARGUMENT. */
+/**
+ * The entries of the sources, each once and with folders before their contents. Throws MeteError INVALID_ARGUMENT; for
+ * credentials only after the last entry, so send none before.
+ */
 export function* readTree(
   sources: readonly FileSource[],
   options: Partial<Pick<WalkOptions, 'keepsLinks' | 'warn' | 'observe'>> = {},
@@ -77,6 +81,7 @@ export function* readTree(
   const inner = named.filter(isInOther).sort((a, b) => a.name.length - b.name.length);
 
   const tree = new Map<string, TreeEntry>();
+  const unnamed: FileInFolder[] = [];
   for (const source of [...named.filter((one) => !isInOther(one)), ...inner]) {
     const { field, base, name, executable } = source;
     try {
@@ -84,22 +89,22 @@ export function* readTree(
       checkName(name);
 
       const walk = new TreeWalk({ base: resolve(base), keepsLinks, warn, observe });
-      for (const entry of walk.entriesOf(resolve(base, source.path), name)) {
+      const folder = resolve(base, source.path);
+      for (const entry of walk.entriesOf(folder, name)) {
         const [top = ''] = entry.name.split('/');
-        if (RESERVED_NAMES.includes(top)) {
-          const reason = `the sandbox has another file called ${top}`;
-          if (entry.skip === undefined) throw new Error(reason);
-          if (entry.name === top) entry.skip(top, reason);
-          continue;
-        }
+        if (RESERVED_NAMES.includes(top)) throw new Error(`the sandbox has another file called ${top}`);
         if (isPresent(tree, entry)) continue;
 
         tree.set(entry.name, entry);
+        if (entry.kind !== 'folder' && entry.path !== folder) unnamed.push({ folder, path: entry.path });
         yield entry.kind === 'file' && executable !== undefined ? { ...entry, mode: modeOf(executable) } : entry;
       }
     } catch (error) {
+      if (error instanceof MeteError) throw error;
       const hint = 'check the path, rename the file, or leave it out with .meteignore';
       throw invalid(field, source.path, printableCell(errorMessage(error)), hint, error);
     }
   }
+  const paths = sources.map(({ base, path }) => resolve(base, path));
+  refuseCredentials(sources[0]?.field ?? '', paths, unnamed);
 }

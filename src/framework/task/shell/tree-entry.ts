@@ -1,6 +1,7 @@
 /** A file, folder or link of this machine that a sandbox gets, and the reasons to skip one. */
-import { errorMessage, invalid } from '../../../base/errors.js';
-import { shownAs } from '../../../base/file-names.js';
+import { realpathSync } from 'node:fs';
+import { errorMessage, invalid, type MeteError } from '../../../base/errors.js';
+import { nameOf, pathOf, shownAs } from '../../../base/file-names.js';
 
 export interface TreeEntry {
   readonly kind: 'file' | 'folder' | 'link';
@@ -33,19 +34,22 @@ export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): nu
   return entries.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
+/** Only the native form keeps names that are not UTF-8. Throws the errors of the file system. */
+export function realPathOf(path: string): string {
+  return nameOf(realpathSync.native(pathOf(path), 'buffer'));
+}
+
+/** An entry has no data to send, such as a socket or a dangling link. */
 export class Unsendable extends Error {}
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'it has vanished',
   ENOTDIR: 'it has vanished',
   ESTALE: 'it has vanished',
-  EACCES: 'you may not read it',
-  EPERM: 'you may not read it',
-  EBUSY: 'another program has locked it',
   ELOOP: 'its links form a loop',
 };
 
-/** Null for errors that must stop the upload, such as those of a failing disk. */
+/** Why an entry has no data to send. Null for other errors: a command must not run on a part of its files. */
 export function whyUnsendable(error: unknown): string | null {
   return error instanceof Unsendable ? error.message : (REASONS[(error as NodeJS.ErrnoException).code ?? ''] ?? null);
 }
@@ -54,5 +58,10 @@ export function whyUnsendable(error: unknown): string | null {
 export function skipOrThrow({ name, path, skip }: Pick<TreeEntry, 'name' | 'path' | 'skip'>, error: unknown): void {
   const reason = whyUnsendable(error);
   if (reason !== null && skip !== undefined) return skip(name, reason);
-  throw invalid('file', shownAs(path), errorMessage(error), 'try again, or leave it out with .meteignore', error);
+  throw unreadableFile(path, error);
+}
+
+export function unreadableFile(path: string, cause: unknown): MeteError {
+  const hint = 'make it readable, or leave it out with .meteignore';
+  return invalid('file', shownAs(path), `it cannot be read: ${errorMessage(cause)}`, hint, cause);
 }

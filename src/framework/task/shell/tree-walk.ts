@@ -2,18 +2,9 @@
  * Walks through one path that the user has named, while other programs may change it. It chooses all that is sent: the
  * files of commands, jobs and calls, packages, and the inputs of modules.
  */
-import {
-  accessSync,
-  constants,
-  lstatSync,
-  readdirSync,
-  readlinkSync,
-  realpathSync,
-  type Stats,
-  statSync,
-} from 'node:fs';
+import { accessSync, constants, lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, posix, resolve, sep } from 'node:path';
-import { isMissing } from '../../../base/errors.js';
+import { errorMessage, isMissing } from '../../../base/errors.js';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
 import {
@@ -29,7 +20,7 @@ import {
   rulesIn,
 } from './ignore-rules.js';
 import { movedScript, pnpmFolderOf } from './node-packages.js';
-import { type TreeEntry, Unsendable, whyUnsendable } from './tree-entry.js';
+import { realPathOf, type TreeEntry, unreadableFile, Unsendable, whyUnsendable } from './tree-entry.js';
 
 export interface WalkOptions {
   /** The folder in which the user works. */
@@ -46,7 +37,7 @@ export interface WalkOptions {
   /** Leaves out an entry unseen, by its name in the sandbox. */
   readonly omits?: (name: string) => boolean;
   readonly warn?: (text: string) => void;
-  /** Gets the error of the file system for which an entry is skipped. It may throw. */
+  /** Gets the error of an entry that cannot be read, which is skipped unless this throws. Default: the walk fails. */
   readonly onUnreadable?: (path: string, error: NodeJS.ErrnoException) => void;
   /** Gets each path on which the result depends, before it is read. It need not exist. */
   readonly observe?: ((path: string) => void) | undefined;
@@ -84,10 +75,6 @@ interface Place {
   readonly around: readonly string[];
 }
 
-function realPathOf(path: string): string {
-  return nameOf(realpathSync.native(pathOf(path), 'buffer'));
-}
-
 function targetOf(link: string): string {
   const text = nameOf(readlinkSync(pathOf(link), 'buffer'));
   const written = isAbsolute(text) ? text : `${realPathOf(dirname(link))}${sep}${text}`;
@@ -106,13 +93,17 @@ function statOf(path: string): Stats {
   }
 }
 
+function leadsToFolder(path: string): boolean {
+  return orElse(() => statSync(pathOf(path)).isDirectory(), false);
+}
+
 export class TreeWalk {
   /** The folders of pnpm's store that links lead to, by their real paths. They follow the named folder. */
   private readonly packages = new Map<string, Place>();
 
   constructor(private readonly options: WalkOptions) {}
 
-  /** Skips what cannot be sent within the path. Throws Error if the path itself cannot. */
+  /** Skips what has no data within the path. Throws Error if the path itself has none, or if an entry cannot be read. */
   *entriesOf(path: string, name: string): Generator<TreeEntry> {
     // The sandbox keeps its own mode.
     for (const { entry } of nodesFrom(this.nodeOf(path, name))) if (entry.name !== '') yield entry;
@@ -201,13 +192,14 @@ export class TreeWalk {
         if (node === null) ignored++;
         else yield node;
       } catch (error) {
-        const reason = whyUnsendable(error);
-        if (reason === null) throw error;
-        if (folder.isIgnored || isIgnored(folder.rules, part, false)) continue;
+        const path = join(folder.path, part);
+        if (folder.isIgnored || isIgnored(folder.rules, part, leadsToFolder(path))) continue;
 
+        const reason = whyUnsendable(error);
         const cause = error instanceof Unsendable ? error.cause : error;
-        if (cause instanceof Error) onUnreadable?.(join(folder.path, part), cause);
-        this.skip(name, reason);
+        if (reason === null && onUnreadable === undefined) throw unreadableFile(path, error);
+        if (cause instanceof Error) onUnreadable?.(path, cause);
+        this.skip(name, reason ?? errorMessage(error));
       }
     }
     if (isNamed && ignored > 0 && ignored === parts.length) warn?.(`all files in ${folder.name || '.'} are ignored`);
@@ -218,7 +210,7 @@ export class TreeWalk {
     const path = join(folder.path, part);
     const own = lstatSync(pathOf(path));
     const isLink = own.isSymbolicLink();
-    const isFolder = isLink ? orElse(() => statSync(pathOf(path)).isDirectory(), false) : own.isDirectory();
+    const isFolder = isLink ? leadsToFolder(path) : own.isDirectory();
     const isAllowed = this.options.allowedPaths?.some((one) => one.split('/').includes(part)) === true;
     const isExcluded = folder.isIgnored || (!isAllowed && isIgnored(folder.rules, part, isFolder));
     if (isExcluded && this.leavesOut) return null;

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
 import fc from '../../../property.js';
 
 const FOLDERS = ['.', 'a', 'b', 'a/a', 'a/b', 'b/a', 'a/b/a'];
-const FILES = ['.env', 'x.log', 'c d'];
+const FILES = ['.exrc', 'x.log', 'c d'];
 const skip = spawnSync('git', ['--version']).status !== 0 && 'Git is not installed';
 
 const part = fc.constantFrom('a', 'b', '*', '**', '?', '[ab]', '*.log', '.e*', ...FILES);
@@ -53,7 +53,7 @@ test('a named folder has the files that Git finds in it, from any working direct
 
     const base = join(root, working);
     assert.deepEqual(sentFrom(base, relative(working, named) || '.'), expected.sort());
-    assert.deepEqual(sentFrom(base, '.env'), [join(base, '.env')]);
+    assert.deepEqual(sentFrom(base, '.exrc'), [join(base, '.exrc')]);
   });
   fc.assert(agrees, { numRuns: 150 });
 });

@@ -12,6 +12,8 @@ import { contentIdOf } from '../../../../src/clients/cli/jobs/files/store-client
 import { MAX_OBJECT_BYTES } from '../../../../src/protocol/file-store.js';
 import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
 
+const NOBODY = 65_534;
+
 function write(folder: string, files: Record<string, string | Uint8Array>): void {
   for (const [name, content] of Object.entries(files)) {
     fs.mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -81,9 +83,9 @@ test('links within the folder stay links, and links that leave it are followed',
   assert.deepEqual(namesOf(join(folder, 'app'), './modules/bin', 'around/a', '.'), [...expected, ...followed, 'out']);
 });
 
-test('what cannot be sent is skipped and named, unless it is ignored; a named path is an error', (t) => {
+test('what has no data is skipped and named, unless it is ignored; a named path is an error', (t) => {
   const base = temporaryFolder(t);
-  write(base, { 'app/a': '', 'app/stdout/x': '', '.env': '', '.meteignore': '.env\nquiet' });
+  write(base, { 'app/a': '', '.env': '', '.meteignore': '.env\nquiet' });
   const links = { 'app/python': '../gone', 'app/config': '../.env', 'app/round': '../loop', loop: 'loop' };
   for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, join(base, name));
   execFileSync('mkfifo', ['app/pipe', 'app/quiet'], { cwd: base });
@@ -98,9 +100,30 @@ test('what cannot be sent is skipped and named, unless it is ignored; a named pa
     'skipped pipe: it is not a regular file',
     'skipped python: it is a link to ../gone, which does not exist',
     'skipped round: its links form a loop',
-    'skipped stdout: the sandbox has another file called stdout',
   ]);
   assert.throws(() => treeOf(base, 'app/python'), /app\/python.*a link to \.\.\/gone, which does not exist/);
+});
+
+test('a file or folder that cannot be sent is an error, unless it is ignored', (t) => {
+  const base = temporaryFolder(t);
+  write(base, { 'app/a': '', 'app/closed/b': '', 'logs/stdout': '' });
+  fs.chmodSync(base, 0o755);
+  fs.chmodSync(join(base, 'app/closed'), 0);
+  const namesWith = (ignored: string): string[] => {
+    write(base, { '.meteignore': ignored });
+    const isRoot = process.geteuid?.() === 0;
+    if (isRoot) process.seteuid!(NOBODY);
+    try {
+      return namesOf(base, 'app');
+    } finally {
+      if (isRoot) process.seteuid!(0);
+    }
+  };
+
+  assert.throws(() => namesWith(''), /app\/closed": it cannot be read: EACCES.*\.meteignore/);
+  assert.deepEqual(namesWith('closed/'), ['app', 'app/a']);
+  assert.throws(() => treeOf(join(base, 'logs'), '.'), /the sandbox has another file called stdout/);
+  fs.chmodSync(join(base, 'app/closed'), 0o755);
 });
 
 test('files that change after the listing are sent as they are then, and a vanished one is skipped', async (t) => {
