@@ -175,7 +175,7 @@ class Range {
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
     for (const char* name : STREAM_FILES) std::erase(files_, name);
-    linksLogs_ = lstat(STREAM_FILES[0], &found) == 0 && S_ISLNK(found.st_mode);
+    hasLogFolders_ = lstat(STREAM_FILES[0], &found) != 0;
     isSupplied_ = stat(("tasks/" + idOf(atol(arguments_[FIRST_INDEX]))).c_str(), &found) == 0;
     if (!isSupplied_) return mkdir("tasks", mode_) == 0;
 
@@ -234,13 +234,12 @@ class Range {
     const std::string path = "tasks/" + idOf(index);
     if (!isSupplied_ && mkdir(path.c_str(), mode_) != 0) return false;
     run.directory.reset(open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-    const std::string logs = linksLogs_ ? "../" + idOf(index) + LOGS_SUFFIX + '/' : "";
-    if (linksLogs_ && mkdirat(run.directory.get(), logs.c_str(), mode_) != 0) return false;
+    const std::string logs = hasLogFolders_ ? "../" + idOf(index) + LOGS_SUFFIX + '/' : "";
+    if (hasLogFolders_ && mkdirat(run.directory.get(), logs.c_str(), mode_) != 0) return false;
     for (size_t i = 0; i < 2; i++) {
       IndexStream& stream = run.streams[i];
       const int flags = O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC;
       const std::string log = logs + STREAM_FILES[i];
-      if (linksLogs_ && symlinkat(log.c_str(), run.directory.get(), STREAM_FILES[i]) != 0) return false;
       stream.file.reset(openat(run.directory.get(), log.c_str(), flags, 0644));
       int ends[2];
       if (!stream.file.isOpen() || pipe2(ends, O_CLOEXEC) != 0) return false;
@@ -369,7 +368,7 @@ class Range {
   /** What the agent has fetched into the sandbox. */
   std::vector<std::string> files_;
   /** The logs of each index are beside its directory, as those of the sandbox are. */
-  bool linksLogs_ = false;
+  bool hasLogFolders_ = false;
   /** The agent supplies the directories of the indices, with their files. */
   bool isSupplied_ = false;
   OwnedFile agent_;

@@ -50,7 +50,7 @@ test('the user of an image can write to the sent folder', { skip: SKIP || lacks(
     '--',
     'sh',
     '-c',
-    `[ $(busybox id -u) = 1000 ] && cd $MESOS_SANDBOX && [ -L stdout -a -f stdout ] && ${CHANGE}`,
+    `[ $(busybox id -u) = 1000 ] && cd $MESOS_SANDBOX && [ ! -L stdout -a ! -e stdout ] && ${CHANGE}`,
   );
   await checkFolder('image', 0);
 });

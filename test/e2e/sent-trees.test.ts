@@ -143,7 +143,8 @@ for (const [i, entries] of fc.sample(trees, PLACES.length).entries()) {
 const SHELL = ['--file', 'a.txt', '--', 'sh', '-c'];
 const TABLE: Record<string, [args: string[], output: () => string]> = {
   'the default user': [['--', 'id', '-un'], () => String(execSync('id -un'))],
-  'grep -r': [[...SHELL, 'echo word; until [ -s stdout ]; do :; done; grep -r word .'], () => 'word\n./a.txt:word\n'],
+  'grep -r': [[...SHELL, 'echo word; grep -r word .'], () => 'word\n./a.txt:word\n'],
+  '*': [[...SHELL, 'echo *'], () => 'a.txt\n'],
   'rm *': [[...SHELL, 'echo one; rm *; echo two'], () => 'one\ntwo\n'],
   'the path of an input': [['./size.mjs', '--input', 'a.txt'], () => `${project.directory}/a.txt 5\n`],
   '--out into a new folder': [
@@ -177,10 +178,18 @@ for (const [what, [args, expected]] of Object.entries(TABLE)) {
 test('the indices of a range keep their output after rm *, with small and large files', async () => {
   project.write({ small: 'x', large: 'x'.repeat(300_000) });
   for (const file of ['small', 'large']) {
-    const script = `test -L stdout && test -f stdout && test -s ${file} && rm * && echo kept`;
+    const script = `test * = ${file} && test -s ${file} && rm * && echo kept`;
     const output = await outputIn('.', ['run', '--count', '60', '--file', file, '--', 'sh', '-c', script]);
     assert.equal(output.match(/kept/g)?.length, 60);
   }
+});
+
+test('a file that a task calls stdout is kept beside its log', async () => {
+  project.write({ 'a.txt': '' });
+  await outputIn('.', ['run', '--name', 'both', '--count', '1', ...SHELL, 'echo log; echo result > stdout']);
+  await outputIn('.', ['files', 'both', '.', '--download', 'both']);
+  const textOf = (name: string): string => fs.readFileSync(join(project.directory, 'both', name), 'utf8');
+  assert.deepEqual([textOf('stdout'), textOf('stdout.task')], ['log\n', 'result\n']);
 });
 
 test('an edited file is newer than what the last task has built, also if the edit is undone', async () => {

@@ -17,7 +17,7 @@ import { loginVariables } from '../../containers/launch/login-variables.js';
 import { childSoftLimit } from '../../containers/launch/open-files.js';
 import { findLauncher } from '../../containers/launch/program.js';
 import { LaunchTurns } from '../../containers/launch/launch-turns.js';
-import { linkLogs, logsOf } from '../../containers/sandbox/log-folder.js';
+import { logsOf } from '../../containers/sandbox/log-folder.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { guardRun } from '../../containers/sandbox/guards.js';
 import { createDirectory, markEnd } from '../../containers/sandbox/sandbox.js';
@@ -127,10 +127,7 @@ async function fetchUris(
   if (uris.length === 0) return;
   try {
     await fetcher.fetch({ uris, principal: frameworkInfo.principal, ...where });
-    if (!uris.some(isSent)) return;
-
-    createDirectory(logsOf(where.directory), where.user);
-    linkLogs(where.directory);
+    if (uris.some(isSent)) createDirectory(logsOf(where.directory), where.user);
   } catch (error) {
     throw new Error(`Failed to fetch all URIs for container '${containerId}': ${(error as Error).message}`);
   }

@@ -14,7 +14,6 @@ import {
 } from '../cgroups/cgroup-files.js';
 import { containsList, type Cpuset } from '../cgroups/cpuset.js';
 import type { User } from '../launch/users.js';
-import { sandboxMounts } from '../sandbox/log-folder.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import type { CommandInfo, Resource } from '../../protocol/messages/common.js';
@@ -106,8 +105,7 @@ function mountsOf(request: DockerRequest, rules: DockerRules): BindMount[] {
   const kept = persistent.map(({ path, containerPath, mode }) =>
     mountOf(path, resolve(sandboxDirectory, containerPath), mode),
   );
-  const own = sandboxMounts(directory, sandboxDirectory).map(([from, to]) => mountOf(from, to, 'RW'));
-  return [...mounts, ...kept, ...own];
+  return [...mounts, ...kept, mountOf(directory, sandboxDirectory, 'RW')];
 }
 
 /** Publishes the mapped ports, which the task must hold. */

@@ -1,6 +1,6 @@
 /**
  * Shows the folder of a task as the task has left it: its own files over the original of the sent ones. Its logs show
- * as files, whatever has become of the links to them.
+ * in it, although they are stored beside it.
  */
 import { existsSync, lstatSync, writeFileSync } from 'node:fs';
 import { lstat, readdir, readlink, realpath } from 'node:fs/promises';
@@ -16,6 +16,8 @@ import { LOG_FILE, LOGS_SUFFIX, logsOf } from '../sandbox/log-folder.js';
 import { parentOf } from './user-trees.js';
 
 const RECORD_FILE = '.mete-sent';
+/** A file that a task has given the name of a log shows with this ending. */
+const OWN_SUFFIX = '.task';
 const MAX_RECORD_BYTES = 64 * MIB;
 /** As in Linux. */
 const MAX_LINKS = 40;
@@ -77,7 +79,7 @@ export class SandboxView implements FolderView {
 
   async resolve(path: string): Promise<string> {
     this.layerOf(path);
-    if ((await this.storedLog(path)) !== null) return path;
+    if ((await this.storedLog(path)) !== null || (await this.behindLog(path)) !== null) return path;
 
     const real = await realpath(pathOf(path), 'buffer').then(nameOf, () => this.followLinks(path));
     const shown = join(dirname(real).slice(0, -LOGS_SUFFIX.length), basename(real));
@@ -85,7 +87,7 @@ export class SandboxView implements FolderView {
   }
 
   async locate(path: string): Promise<string> {
-    const log = await this.storedLog(path);
+    const log = (await this.storedLog(path)) ?? (await this.behindLog(path));
     if (log !== null) return log;
 
     const sent = this.inOriginal(path);
@@ -122,12 +124,20 @@ export class SandboxView implements FolderView {
     return orElse(() => lstatSync(stored).isFile(), false) ? stored : null;
   }
 
+  /** The file of the task that a log hides, if `path` is its name with OWN_SUFFIX; otherwise null. */
+  private async behindLog(path: string): Promise<string | null> {
+    const own = path.slice(0, -OWN_SUFFIX.length);
+    if (!path.endsWith(OWN_SUFFIX) || existsSync(path) || (await this.storedLog(own)) === null) return null;
+    return (await this.isFreeOfLinks(dirname(own))) && orElse(() => lstatSync(own).isFile(), false) ? own : null;
+  }
+
   private async withLogs(folder: string, names: readonly string[]): Promise<readonly string[]> {
     if (folder === `${this.sandbox}/tasks`) return names.filter((name) => !name.endsWith(LOGS_SUFFIX));
     if (!(await this.hasLogs(folder))) return names;
 
-    const logs = await readdir(logsOf(folder)).catch(() => []);
-    return [...new Set([...names, ...logs.filter((name) => LOG_FILE.test(name))])];
+    const logs = (await readdir(logsOf(folder)).catch(() => [])).filter((name) => LOG_FILE.test(name));
+    const hidden = logs.filter((name) => orElse(() => lstatSync(join(folder, name)).isFile(), false));
+    return [...new Set([...names, ...logs, ...hidden.map((name) => name + OWN_SUFFIX)])];
   }
 
   /** The user can later create a folder where the original has a link, which may lead anywhere on the agent. */

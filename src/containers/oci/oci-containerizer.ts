@@ -2,7 +2,7 @@
  * Containers with images, started by an OCI runtime. Images come from the image store; the changes of a container are
  * in a folder of its own, which is removed with it.
  */
-import { chownSync, copyFileSync, statSync } from 'node:fs';
+import { chownSync, copyFileSync, existsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { namesIn } from '../../platform/system/files.js';
 import { CAPABILITIES } from '../../protocol/messages/linux.js';
@@ -13,7 +13,7 @@ import { ownerOf } from '../container-names.js';
 import type { ContainerRequest } from '../containerizer.js';
 import { LaunchTurns } from '../launch/launch-turns.js';
 import { parseSignal } from '../processes/signals.js';
-import { sandboxMounts } from '../sandbox/log-folder.js';
+import { logsOf } from '../sandbox/log-folder.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import { sharedMemoryMb } from '../amounts.js';
@@ -174,7 +174,8 @@ export class OciContainers {
     signal.throwIfAborted();
     const user = userIn(prepared, request.user, request.command.user !== undefined);
     const isOfImage = user.uid !== statSync(directory).uid;
-    if (isOfImage) for (const [own] of sandboxMounts(directory, sandboxDirectory)) chownSync(own, user.uid, user.gid);
+    if (isOfImage)
+      for (const own of [directory, logsOf(directory)].filter(existsSync)) chownSync(own, user.uid, user.gid);
     await request.fetchAs?.(
       isOfImage ? { name: String(user.uid), uid: user.uid, gid: user.gid, groups: [], home: '/' } : request.user,
     );

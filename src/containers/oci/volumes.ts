@@ -6,7 +6,6 @@ import { chownSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:f
 import { isAbsolute, join, posix } from 'node:path';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import { findOnHost } from '../processes/host-files.js';
-import { sandboxMounts } from '../sandbox/log-folder.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import type { Mount } from './spec.js';
 
@@ -131,7 +130,7 @@ export function volumeMounts(
 ): Mount[] {
   const { directory, target } = rules;
   return [
-    ...sandboxMounts(directory, target).map(([from, to]) => bindMount(from, to, 'RW')),
+    bindMount(directory, target, 'RW'),
     ...persistent.map(({ path, containerPath, mode }) => bindMount(path, targetOf(containerPath, target), mode)),
     ...volumes.map((volume) => {
       const { path, isReadOnly = false } = sourceOf(volume, persistent, rules);
