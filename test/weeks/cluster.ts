@@ -71,7 +71,6 @@ const AGENT_FLAGS = [
   '--registration-backoff-factor=50ms',
   '--authentication-backoff-factor=50ms',
   '--status-update-retry-min=1secs',
-  '--executor-reregistration-timeout=15secs',
   '--disk-watch-interval=1secs',
 ];
 

@@ -104,7 +104,8 @@ export const AGENT_DEFAULTS = {
   httpCommandExecutor: false,
   sharedCommandExecutor: true,
   executorRegistrationTimeoutMs: 60_000,
-  executorReregistrationTimeoutMs: 2_000,
+  // Mesos has 2 s, but the executors of PyMesos pause for up to 15 s between their attempts.
+  executorReregistrationTimeoutMs: 20_000,
   executorShutdownGracePeriodMs: 5_000,
   recoveryTimeoutMs: 900_000,
   statusUpdateRetryMinMs: 10_000,

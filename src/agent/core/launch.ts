@@ -20,6 +20,9 @@ import { agentIdOf, type AgentState, type Executor, type Framework } from './sta
 import { roleOf, userOfFramework } from './task-users.js';
 import { hasOwnCgroups } from '../../protocol/messages/container.js';
 
+/** The longest pause that executors are told to make between attempts. A restarted agent registers after the last one. */
+const SUBSCRIPTION_BACKOFF_MS = 2000;
+
 /** The sandbox path of an executor run, in Mesos' layout. */
 export function sandboxPath(
   workDir: string,
@@ -178,7 +181,9 @@ function executorEnvironment(
   });
   if (checkpoint) {
     environment['MESOS_RECOVERY_TIMEOUT'] = durationText(config.recoveryTimeoutMs);
-    environment['MESOS_SUBSCRIPTION_BACKOFF_MAX'] = durationText(config.executorReregistrationTimeoutMs);
+    environment['MESOS_SUBSCRIPTION_BACKOFF_MAX'] = durationText(
+      Math.min(config.executorReregistrationTimeoutMs, SUBSCRIPTION_BACKOFF_MS),
+    );
   }
 
   const variables = info.command?.environment?.variables ?? [];

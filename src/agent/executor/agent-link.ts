@@ -34,8 +34,8 @@ export interface AgentLink {
 /** Initial reconnect backoff. */
 const FIRST_PAUSE_MS = 50;
 /**
- * Maximum reconnect backoff as a part of the backoff that the agent allows. That is also how long a restarted agent
- * waits for its executors, so an executor that had just started a full wait would be too late.
+ * Maximum reconnect backoff as a part of the backoff that the agent allows. A restarted agent may wait no longer than
+ * that for its executors, so an executor that had just started a full wait would be too late.
  */
 const PART_OF_BACKOFF = 1 / 4;
 /**

@@ -41,10 +41,8 @@ export interface ExecutorOptions {
 
 /** Part of the shutdown grace period reserved for the last updates. */
 const SHUTDOWN_MARGIN_MS = 1000;
-/** How long a terminating executor waits for the acknowledgement of its last updates. */
+/** How long an executor that was asked to shut down waits for the acknowledgement of its last updates. */
 const LAST_ACKNOWLEDGEMENTS_MS = 1000;
-/** The same for the default executor: as long as a restarted agent may need. */
-const DEFAULT_LAST_ACKNOWLEDGEMENTS_MS = 60_000;
 
 export class Executor {
   private readonly updates: Updates;
@@ -312,20 +310,19 @@ export class Executor {
       this.leave(code);
       return;
     }
-    const timeoutMs = this.ending === null ? DEFAULT_LAST_ACKNOWLEDGEMENTS_MS : LAST_ACKNOWLEDGEMENTS_MS;
+    if (this.waitsForAgent()) return;
+
     this.stopLeaving();
-    this.lastTimer = startTimer(() => {
-      if (!this.waitsForAgent()) this.leave(code);
-    }, timeoutMs);
+    this.lastTimer = startTimer(() => this.leave(code), LAST_ACKNOWLEDGEMENTS_MS);
   }
 
   /**
-   * Whether to wait for a disconnected agent to deliver final updates. After a shutdown request the executor does not
-   * wait.
+   * Whether to keep final updates until the agent has stored them, however slow it is. Without them, it would report
+   * finished tasks as lost. A shutdown ends the wait, and the recovery timeout leads to one.
    */
   private waitsForAgent(): boolean {
     const { checkpoint } = this.options.environment;
-    return checkpoint && !this.isAsked && !this.isLinked && this.updates.pending.size > 0;
+    return (this.isLinked || checkpoint) && !this.isAsked && this.updates.pending.size > 0;
   }
 
   /** Stops all timers and checks without reporting to the agent: the container was destroyed. */

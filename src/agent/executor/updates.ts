@@ -8,6 +8,7 @@ import { defined } from '../../base/defined.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import {
   type EndFields,
+  isTerminal,
   type Reason,
   type TaskInfo,
   type TaskState,
@@ -89,11 +90,21 @@ export class Updates {
     return status;
   }
 
-  /** Removes an acknowledged status. An unknown UUID is ignored. */
+  /**
+   * Removes an acknowledged status. An unknown UUID is ignored. The end of a task also removes its earlier statuses,
+   * which the agent does not acknowledge if it has too many.
+   */
   acknowledge(taskId: string, uuid: Uint8Array): void {
     const key = counterOf(uuid);
-    if (this.pending.get(key)?.taskId !== taskId) return;
+    const status = this.pending.get(key);
+    if (status?.taskId !== taskId) return;
     this.pending.delete(key);
     this.tasks.delete(taskId);
+    if (!isTerminal(status.state)) return;
+
+    for (const [earlier, other] of this.pending) {
+      if (earlier > key) break;
+      if (other.taskId === taskId) this.pending.delete(earlier);
+    }
   }
 }

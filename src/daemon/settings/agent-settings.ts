@@ -56,7 +56,7 @@ const EXECUTORS = {
     'executor_registration_timeout',
   ),
   executorReregistrationTimeoutMs: setting(
-    duration({ min: 1, max: 15 * SECOND }),
+    duration({ min: 1, max: 60 * SECOND }),
     AGENT_DEFAULTS.executorReregistrationTimeoutMs,
     'timeout for executors to reregister after the agent restarts',
     'executor_reregistration_timeout',

@@ -192,7 +192,7 @@ test('[C30] an executor that misses the reregistration timeout is killed; its ta
     't1',
     'TASK_LOST',
     'REASON_EXECUTOR_REREGISTRATION_TIMEOUT',
-    'Executor did not reregister within 2secs',
+    'Executor did not reregister within 20secs',
   ]);
 });
 
