@@ -204,6 +204,7 @@ test('[B35] a disconnect rescinds offers and keeps only tasks of frameworks with
   assert.equal(offers.length, 1);
   agent.close();
   assert.equal(losing.takeOne('RESCIND').offerId, offers[0]!.id);
+  world.advance(5_000);
   const [status] = losing.statuses();
   assert.equal(status?.state, 'TASK_LOST');
   assert.equal(status.reason, 'REASON_AGENT_DISCONNECTED');
@@ -274,6 +275,7 @@ test('[B39] an agent that disconnects while draining is not drained before its t
     world.operator({ type: 'DRAIN_AGENT', agentId: before.id, maxGracePeriodMs: 600_000, markGone });
     const states = () => [world.state.draining.get(before.id)?.info.state, world.registry.gone.size];
     before.close();
+    world.advance(5_000);
     assert.equal(world.state.agents.get(before.id)?.tasks.size, 0, 'its framework has no checkpointing');
     assert.deepEqual(states(), ['DRAINING', 0]);
     const frameworks = [world.state.frameworks.get(framework.id)!.info];

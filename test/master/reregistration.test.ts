@@ -102,6 +102,7 @@ test('[B29] running tasks that the master had removed are added again', () => {
   const agent = world.agent();
   launched(world, framework, agent, 't');
   agent.close();
+  world.advance(5_000);
   assert.equal(framework.statuses()[0]?.state, 'TASK_LOST');
   const frameworks = [world.state.frameworks.get(framework.id)!.info];
   reregisterAgent(world, agent, { tasks: [running(framework, agent, 't')], frameworks });

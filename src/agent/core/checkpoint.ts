@@ -10,8 +10,8 @@
  *     runs/C/tasks/T/task.info                            runs/C/tasks/T/updates/N, runs/C/tasks/T/acks/N
  *
  * A `Checkpoint` effect is plain data. The driver of the core writes those of a turn before it performs any other
- * effect of the turn, so a crash cannot undo anything visible outside. As in Mesos, only frameworks with `checkpoint`
- * are recorded.
+ * effect of the turn, so a crash cannot undo anything visible outside. Unlike in Mesos, all frameworks are recorded.
+ * The tasks of one without `checkpoint` end with the agent, and only their records let its next run report that.
  */
 import { storableStatus, withoutImpliedRunsJobs } from '../../protocol/legacy-text.js';
 import type { CheckpointOf, CheckpointRecord } from '../../protocol/stored/checkpoint.js';
@@ -96,7 +96,6 @@ function devicesField({ deviceIds = [] }: Task | Executor): { deviceIds?: string
 
 export function checkpointExecutor(executor: Executor, effects: Effects): void {
   const { path, framework, info, directory, user, generated, everSentTask } = executor;
-  if (path === null) return;
   const record: CheckpointOf<'EXECUTOR'> = {
     type: 'EXECUTOR',
     frameworkId: framework.id,
@@ -111,13 +110,12 @@ export function checkpointExecutor(executor: Executor, effects: Effects): void {
 }
 
 export function checkpointProcess(executor: Executor, pid: number, startTicks: number, effects: Effects): void {
-  if (executor.path === null) return;
   checkpoint(effects, processKey(executor.containerId), { type: 'PROCESS', pid, startTicks });
 }
 
 /** Removes an executor and its tasks from the checkpoint. */
 export function forgetExecutor(executor: Executor, effects: Effects): void {
-  if (executor.path !== null) checkpoint(effects, executor.path, null);
+  checkpoint(effects, executor.path, null);
 }
 
 /** Drops the `data` of a task or a status, which may be large and is only needed by its receiver. */
@@ -130,7 +128,6 @@ export function withoutData<T extends TaskInfo | TaskStatus>(message: T): T {
 /** Checkpoints a task at its delivery to the executor. */
 export function checkpointTask(task: Task, effects: Effects): void {
   const { path } = task.executor;
-  if (path === null) return;
   const record: CheckpointOf<'TASK'> = { type: 'TASK', taskInfo: withoutData(task.info), ...devicesField(task) };
   checkpoint(effects, `${taskPath(path, task.id)}task.info`, record);
 }

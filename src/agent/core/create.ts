@@ -67,6 +67,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     exitReason: '',
     leavesCluster: false,
     keepsExecutors: false,
+    keepsRecords: false,
     exited: false,
     counters: { ...INITIAL_COUNTERS },
     tasksEnded: new Map(),

@@ -29,8 +29,7 @@ export function storeAndForward(
   task: Task | undefined,
   effects: Effects,
 ): void {
-  const run = task?.executor.path ?? null;
-  const stream = storeUpdate(state.streams, update, run === null ? null : taskPath(run, update.status.taskId));
+  const stream = storeUpdate(state.streams, update, task === undefined ? null : taskPath(task.executor.path, task.id));
   checkpointUpdate(stream, effects);
   forwardNext(state, stream, effects);
 }

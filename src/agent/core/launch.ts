@@ -34,7 +34,7 @@ export function sandboxPath(
   return `${workDir}/slaves/${agentId}/frameworks/${frameworkId}/executors/${executorId}/runs/${containerId}`;
 }
 
-type ExecutorRun = Pick<Executor, 'framework' | 'info' | 'containerId' | 'directory' | 'user' | 'generated' | 'path'>;
+type ExecutorRun = Pick<Executor, 'framework' | 'info' | 'containerId' | 'directory' | 'user' | 'generated'>;
 
 /** Adds a new or recovered executor, which has yet to subscribe. */
 export function addExecutor(state: AgentState, run: ExecutorRun): Executor {
@@ -44,6 +44,7 @@ export function addExecutor(state: AgentState, run: ExecutorRun): Executor {
   const executor: Executor = {
     id: info.executorId,
     ...run,
+    path: runPath(containerId),
     state: 'REGISTERING',
     link: null,
     formerLink: null,
@@ -89,9 +90,8 @@ export function launchExecutor(
   const keepsOwnUser = !config.isRoot && (framework.info.runsJobs === true || framework.info.user === 'root');
   const usual = keepsOwnUser ? null : userOfFramework(config, framework.info, role, defaultUser, info.container);
   const user = config.switchUser ? (info.command?.user ?? usual) : null;
-  const path = framework.info.checkpoint === true ? runPath(containerId) : null;
-  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated, path });
-  if (executor.path !== null && !framework.stored) checkpointFramework(framework, effects);
+  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated });
+  if (!framework.stored) checkpointFramework(framework, effects);
   checkpointExecutor(executor, effects);
   // Otherwise it is started when it has its devices (devices.ts).
   if (state.devices.all.length === 0) startExecutor(state, executor, tasks, effects);

@@ -5,7 +5,7 @@
  * `_recover`, `reregisterExecutorTimeout`, `Framework::recoverExecutor` of Mesos' agent, which always waits for the
  * full timeout.
  */
-import { runPath, taskPath } from './checkpoint.js';
+import { taskPath } from './checkpoint.js';
 import { restoreResources } from './checkpointed-resources.js';
 import { hold } from './device-state.js';
 import { drain } from './drain.js';
@@ -19,12 +19,12 @@ import type { RecoveredAgent, RecoveredExecutor, RecoveredFramework, RecoveredTa
 import { disconnect } from './registration.js';
 import { endDrain, exitIfDone, removeFrameworkIfIdle } from './removal.js';
 import { log } from './send.js';
-import { shutdownExecutor } from './shutdown.js';
-import { type AgentState, droppedState, type Executor, type Framework, type Task, TIMERS } from './state.js';
+import { noteTermination, shutdownExecutor } from './shutdown.js';
+import { type AgentState, type Executor, type Framework, type Task, TIMERS } from './state.js';
 import { restoreStream } from './status-updates.js';
 import { noteStatus } from './task-status.js';
 import { allocatedResources } from './views.js';
-import { isTerminal, type Reason } from '../../protocol/messages/task.js';
+import { isTerminal } from '../../protocol/messages/task.js';
 
 /**
  * Restores a former run into a new state. If the agent id differs, only reservations and volumes are restored. Throws
@@ -56,8 +56,7 @@ function restoreFramework(state: AgentState, { info, executors }: RecoveredFrame
 
 function restoreExecutor(state: AgentState, framework: Framework, recovered: RecoveredExecutor): void {
   const { containerId, info, directory, user, generated, forked } = recovered;
-  const path = runPath(containerId);
-  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated, path });
+  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated });
   executor.everSentTask = recovered.sentTask;
   if (forked !== null) setPid(executor, forked.pid);
   state.recovering.add(containerId);
@@ -92,14 +91,14 @@ function restoreTask(state: AgentState, executor: Executor, recovered: Recovered
     taskId: task.id,
     pending: updates.slice(acknowledged),
     acknowledged: updates.slice(0, acknowledged).map((update) => update.uuid!),
-    path: taskPath(runPath(executor.containerId), task.id),
+    path: taskPath(executor.path, task.id),
     stored: firstUpdate + updates.length,
   });
 }
 
 export function recoveryBegan(state: AgentState, effects: Effects): void {
   if (state.phase !== 'RECOVERING') return;
-  // Removes frameworks whose executors had already ended. Frameworks without checkpointing left no records.
+  // Removes frameworks whose executors had already ended.
   for (const framework of [...state.frameworks.values()]) removeFrameworkIfIdle(state, framework, effects);
   endDrain(state, effects);
   const { recover } = state.config;
@@ -110,6 +109,7 @@ export function recoveryBegan(state: AgentState, effects: Effects): void {
     return;
   }
   if (executors === 0) return;
+  endWithoutCheckpoint(state, effects);
   if (state.config.reconfigurationPolicy === 'any') endUnfitting(state, effects);
   state.recoveryWaits = WAITS;
   waitForExecutors(state, effects);
@@ -126,6 +126,8 @@ function endUnfitting(state: AgentState, effects: Effects): void {
   let free = state.totalResources;
 
   for (const executor of executors.sort((a, b) => sinceMs(a) - sinceMs(b))) {
+    if (executor.state === 'TERMINATING') continue;
+
     const used = allocatedResources(executor).nonRevocable();
     if (free.contains(used)) {
       free = free.minus(used.nonShared());
@@ -139,9 +141,15 @@ function endUnfitting(state: AgentState, effects: Effects): void {
   }
 }
 
-function noteTermination(executor: Executor, reason: Reason, message: string): void {
-  const to = executor.framework.partitionAware ? 'TASK_GONE' : droppedState(executor.framework);
-  executor.pendingTermination = { state: to, reason, message };
+/** Kills what is left of the executors that had to end with the former run. */
+function endWithoutCheckpoint(state: AgentState, effects: Effects): void {
+  for (const executor of state.containers.values()) {
+    if (executor.framework.info.checkpoint === true) continue;
+
+    executor.state = 'TERMINATING';
+    noteTermination(executor, 'REASON_AGENT_RESTARTED', 'The agent was restarted, and the framework has no checkpoint');
+    effects.push({ type: 'DestroyExecutor', containerId: executor.containerId });
+  }
 }
 
 /**
@@ -183,7 +191,7 @@ export function recoveryTimerFired(state: AgentState, effects: Effects): void {
   const message = `Executor did not reregister within ${within}`;
   for (const containerId of state.recovering) {
     const executor = state.containers.get(containerId);
-    // An executor that does not fit has its grace period; its exit ends the recovery.
+    // The agent is ending this executor already; its exit ends the recovery.
     if (executor?.state === 'TERMINATING' && executor.pendingTermination?.reason === 'REASON_AGENT_RESTARTED') continue;
 
     state.recovering.delete(containerId);

@@ -8,6 +8,7 @@ import {
   endsWithAgent,
   type Executor,
   type Framework,
+  hasUnfinishedTasks,
   type Task,
   waitingContainers,
 } from './state.js';
@@ -44,7 +45,7 @@ export function detach(state: AgentState, executor: Executor, effects: Effects):
 export function removeExecutor(state: AgentState, executor: Executor, effects: Effects): void {
   const { framework } = executor;
   detach(state, executor, effects);
-  forgetExecutor(executor, effects);
+  if (!state.keepsRecords || framework.terminating || !hasUnfinishedTasks(executor)) forgetExecutor(executor, effects);
   state.containers.delete(executor.containerId);
   framework.executors.delete(executor.id);
   for (const tasks of [executor.queued, executor.launched, executor.terminated]) {
@@ -66,7 +67,7 @@ export function removeFrameworkIfIdle(state: AgentState, framework: Framework, e
   if (!ends && (state.streams.byFramework.has(framework.id) || framework.keptMessages.messages.size > 0)) return;
   framework.keptMessages.messages.clear();
   dropStreams(state.streams, framework.id);
-  forgetFramework(framework, effects);
+  if (!state.keepsRecords) forgetFramework(framework, effects);
   state.frameworks.delete(framework.id);
   state.completedFrameworks.set(framework.id, framework);
   for (const oldest of state.completedFrameworks.values()) {

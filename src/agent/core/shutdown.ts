@@ -2,6 +2,7 @@
  * Graceful shutdown of executors, frameworks and the agent: a shutdown request first, a kill after the grace period.
  */
 import type { MessageOf } from '../../protocol/messages/messages.js';
+import type { Reason } from '../../protocol/messages/task.js';
 import type { Effects, EventOf } from './events.js';
 import { exitIfDone, removeExecutor, removeFrameworkIfIdle } from './removal.js';
 import { addExecutorDeadline, dropMessage, log, sendToExecutor, sendToMaster } from './send.js';
@@ -99,9 +100,32 @@ function shutdownAgent(
   state.exitReason = reason;
   state.leavesCluster = forGood;
   state.keepsExecutors = keepsExecutors && !forGood;
+  state.keepsRecords = !forGood;
   pauseStreams(state.streams);
   for (const framework of [...state.frameworks.values()]) {
-    if (endsWithAgent(state, framework)) shutdownFramework(state, framework, effects);
+    if (forGood) shutdownFramework(state, framework, effects);
+    else if (endsWithAgent(state, framework)) endWithAgent(state, framework, effects);
   }
   exitIfDone(state, effects);
+}
+
+/** Shuts down the executors of a framework, but still records the ends of their tasks. */
+function endWithAgent(state: AgentState, framework: Framework, effects: Effects): void {
+  for (const executor of [...framework.executors.values()]) {
+    if (executor.state === 'TERMINATED') removeExecutor(state, executor, effects);
+    else if (executor.state !== 'TERMINATING') {
+      noteTermination(executor, 'REASON_AGENT_RESTARTED', 'The agent was stopped');
+      shutdownExecutor(state, executor, effects);
+    }
+  }
+  removeFrameworkIfIdle(state, framework, effects);
+}
+
+/** Makes the remaining tasks of an executor end as lost. */
+export function noteTermination(executor: Executor, reason: Reason, message: string): void {
+  executor.pendingTermination = {
+    state: executor.framework.partitionAware ? 'TASK_GONE' : 'TASK_LOST',
+    reason,
+    message,
+  };
 }

@@ -112,7 +112,7 @@ export function executorUpdate(
   handleUpdate(state, framework, update, link, effects);
 }
 
-/** A task that the agent has had killed for exceeding a limit has failed, for that reason. */
+/** A task that the agent has had killed, as for exceeding a limit, ends with the agent's state and reason. */
 function withTermination({ pendingTermination }: Executor, status: TaskStatus): TaskStatus {
   if (pendingTermination === null || status.state !== 'TASK_KILLED') return status;
   const { state = 'TASK_FAILED', reason, message } = pendingTermination;

@@ -12,7 +12,7 @@ import { acceptBefore } from './optimistic/accepts.js';
 import { optimisticTimerFired, settleOptimistic } from './optimistic/review.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
 import { drainedStored, drainTimerFired, completeDrains, goneStored } from './agents/drain.js';
-import { disconnectAgent } from './agents/agents.js';
+import { disconnectAgent, reconnectTimedOut } from './agents/agents.js';
 import { completedTasksReported, continueReports } from './agents/completed-tasks.js';
 import { publish } from './changes.js';
 import { request, revive, suppress } from './frameworks/demand.js';
@@ -116,6 +116,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
   claim: (state, link, effects) => dropClaimant(state, Number(link), effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
+  reconnect: (state, id, effects) => reconnectTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
 };
 

@@ -88,6 +88,7 @@ export interface Framework {
   readonly tasks: Map<TaskId, Task>;
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
+  readonly losses: Losses;
   readonly executors: Set<Executor>;
   /** The messages of its executors that wait for its next subscription, oldest first (tasks/executor-messages.ts). */
   keptMessages: { readonly messages: MessageOf<'EXECUTOR_TO_FRAMEWORK'>[]; bytes: number; hasOverflowed: boolean };
@@ -117,6 +118,18 @@ export interface Framework {
   readonly counters: FrameworkCounters;
   /** The resources of the framework's latest task. The next task reuses this object if its resources are equal. */
   latestResources: Resources | null;
+}
+
+/** The tasks of a framework that the master has reported as TASK_LOST (tasks/lost-tasks.ts). */
+export interface Losses {
+  /** The number of the framework's ACCEPT calls with launches. */
+  accepts: number;
+  /** For each task that has not returned: `accepts` at the time of the report. The oldest are evicted. */
+  readonly reported: Map<TaskId, number>;
+  /** Those that have returned, and run until the framework's next launch. */
+  readonly returned: Set<Task>;
+  /** Those that have returned, and stay lost for the framework. */
+  readonly writtenOff: Set<Task>;
 }
 
 export interface Agent {

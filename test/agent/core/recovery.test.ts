@@ -77,12 +77,44 @@ test('[C61] checkpoint keys follow the paths of Mesos; finished objects are remo
   assert.deepEqual([...agent.disk.keys()], ['lineage', 'agent.info']);
 });
 
-test('[C61] frameworks without checkpointing are not recorded', () => {
+/** An agent with a running task `t1` of a framework without checkpointing. */
+function withoutCheckpoint(): { agent: Checkpointed; link: number } {
   const agent = Checkpointed.start();
   agent.run(task('t1'));
-  agent.update(agent.subscribe(), 't1', 'TASK_RUNNING', 1);
-  agent.take();
-  assert.deepEqual([...agent.disk.keys()], ['lineage', 'agent.info']);
+  const link = agent.subscribe();
+  agent.update(link, 't1', 'TASK_RUNNING', 1);
+  agent.acknowledge('t1', 1);
+  return { agent, link };
+}
+
+test('after a crash, the agent kills the tasks of frameworks without checkpointing, and reports them', () => {
+  const again = withoutCheckpoint().agent.restart();
+  assert.equal(only(again.take(), 'DestroyExecutor').length, 1);
+  again.exit('e1', 9);
+  again.reregister();
+  assert.deepEqual(updates(again.take())[0]?.slice(0, 3), ['t1', 'TASK_LOST', 'REASON_AGENT_RESTARTED']);
+});
+
+test('an agent that is stopped records how its tasks end, and its next run reports that', () => {
+  for (const [reported, expected] of [
+    ['TASK_KILLED', 'TASK_LOST'],
+    ['TASK_FINISHED', 'TASK_FINISHED'],
+  ] as const) {
+    const { agent, link } = withoutCheckpoint();
+    agent.event({ type: 'ShutdownRequested', at: agent.nowMs, unregister: false, keepExecutors: true });
+    agent.update(link, 't1', reported, 2);
+    agent.exit();
+    assert.deepEqual(only(agent.take(), 'Exit')[0]?.keep, []);
+
+    const again = agent.restart();
+    again.exit('e1', -1);
+    again.reregister();
+    const { update } = sent(again.take(), 'STATUS_UPDATE')[0]!;
+    assert.equal(update.status.state, expected);
+    again.acknowledge('t1', update.uuid!);
+    again.take();
+    assert.deepEqual([...again.disk.keys()], ['lineage', 'agent.info']);
+  }
 });
 
 test('[C67] a restarted agent reregisters with all its tasks after its executors have reconnected', () => {
@@ -179,7 +211,7 @@ test('[C30] an executor that misses the reregistration timeout is killed; its ta
   );
   const again = agent.restart();
   again.take();
-  again.advance(1_999);
+  again.advance(19_999);
   assert.deepEqual(only(again.take(), 'DestroyExecutor'), []);
   again.advance(1);
   assert.equal(only(again.take(), 'DestroyExecutor').length, 1);
@@ -286,6 +318,8 @@ test('[C51] an agent that crashed while draining and has no tasks left accepts t
   agent.fromMaster({ type: 'DRAIN', config: { markGone: false } });
   agent.take();
   assert.equal(agent.disk.has('drain_config'), true);
+  // A power failure loses the latest records of runs.
+  for (const key of [...agent.disk.keys()]) if (key.startsWith('runs/')) agent.disk.delete(key);
   const again = agent.restart();
   assert.equal(sent(again.reregister(), 'REREGISTER_AGENT')[0]?.drainConfig, undefined);
   assert.equal(again.disk.has('drain_config'), false);

@@ -1,7 +1,8 @@
 /**
  * Adds and connects agents. An agent that loses its connection is at first only disconnected, and becomes unreachable
  * if it does not reregister within a timeout. Meanwhile its resources are not offered. Its tasks are kept if their
- * framework has set `checkpoint`, and are reported as lost otherwise.
+ * framework has set `checkpoint`. Other tasks would not survive a restart of the agent, so they are reported as lost
+ * unless it reconnects at once.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { LinkId } from '../../../base/core.js';
@@ -23,9 +24,9 @@ import { noteFreed } from '../flow/responses.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { removeInverseOffer, withdrawInverseOffer } from '../offers/inverse-offers.js';
 import { invalidateOffers } from '../offers/offers.js';
-import { info, toFramework, warn } from '../send.js';
+import { info, warn } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
-import { masterStatus } from '../tasks/master-statuses.js';
+import { masterStatus, reportStatus } from '../tasks/master-statuses.js';
 import { addSums } from '../resource-sums.js';
 import { AgentList } from './agent-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
@@ -33,6 +34,12 @@ import { allocationsOf } from '../usage.js';
 import { claimantsOf } from './claimants.js';
 
 export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_AGENT'>;
+
+/**
+ * How long tasks without `checkpoint` outlast their agent's connection. After a reset, the agent makes its first attempt
+ * to reconnect within 1 s, and its second within 3 s.
+ */
+const RECONNECT_MS = 5000;
 
 /** An agent that reports no capabilities is treated like an agent of Mesos 1.0, which had none. */
 const NO_CAPABILITIES: readonly string[] = [];
@@ -209,8 +216,12 @@ export function isStale(state: MasterState, agent: Agent | null, link: LinkRecor
   return true;
 }
 
-export function reregisterTimer(agent: Agent): string {
+function reregisterTimer(agent: Agent): string {
   return `reregister/${agent.id}`;
+}
+
+function reconnectTimer(agent: Agent): string {
+  return `reconnect/${agent.id}`;
 }
 
 /**
@@ -229,9 +240,7 @@ export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect
 export function disconnectAgent(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   dropLink(state, agent, effects);
   deactivateAgent(state, agent, effects);
-  for (const framework of frameworksOn(agent)) {
-    if (framework.info.checkpoint !== true) removeFrameworkFrom(state, agent, framework, effects);
-  }
+  effects.push({ type: 'SetTimer', timer: reconnectTimer(agent), atMs: state.nowMs + RECONNECT_MS });
   const atMs = state.nowMs + state.settings.agentReregisterTimeoutMs;
   effects.push({ type: 'SetTimer', timer: reregisterTimer(agent), atMs });
   info(effects, 'agent disconnected', { agent: agent.id });
@@ -239,6 +248,17 @@ export function disconnectAgent(state: MasterState, agent: Agent, effects: Maste
 
 export function cancelReregistrationTimeout(agent: Agent, effects: MasterEffect[]): void {
   effects.push({ type: 'ClearTimer', timer: reregisterTimer(agent) });
+  effects.push({ type: 'ClearTimer', timer: reconnectTimer(agent) });
+}
+
+/** A disconnected agent has not reconnected at once, so its process has probably ended. */
+export function reconnectTimedOut(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
+  const agent = state.agents.get(id);
+  if (agent === undefined || agent.link !== null) return;
+
+  for (const framework of frameworksOn(agent)) {
+    if (framework.info.checkpoint !== true) removeFrameworkFrom(state, agent, framework, effects);
+  }
 }
 
 /** Resumes offers for an agent, if it is connected and has disk space, and no operator has deactivated it. */
@@ -305,7 +325,7 @@ function removeFrameworkFrom(state: MasterState, agent: Agent, framework: Framew
     const status = masterStatus(state, detail);
     updateTask(state, task, status);
     removeTask(state, task);
-    toFramework(framework, { type: 'UPDATE', status }, effects);
+    reportStatus(framework, status, effects);
   }
   for (const executor of [...(agent.executors.get(framework.id)?.values() ?? [])]) removeExecutor(state, executor);
 }

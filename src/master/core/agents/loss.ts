@@ -5,7 +5,7 @@
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type Reason, type TaskState } from '../../../protocol/messages/task.js';
 import { removeAddress } from './addresses.js';
-import { closeLink, reregisterTimer, dropLink } from './agents.js';
+import { cancelReregistrationTimeout, closeLink, dropLink } from './agents.js';
 import { agentRemoved } from '../changes.js';
 import type { RemovalReason, Continuation } from '../continuation.js';
 import type { MasterEffect } from '../events.js';
@@ -19,7 +19,7 @@ import { scheduleRegistryGc } from './registry-gc.js';
 import { beginTransition, endTransition } from './transitions.js';
 import { info, toFramework, warn } from '../send.js';
 import type { Agent, MasterState, Task } from '../state.js';
-import { lossState, masterStatus, forwardedState } from '../tasks/master-statuses.js';
+import { lossState, masterStatus, forwardedState, reportStatus } from '../tasks/master-statuses.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { addSums } from '../resource-sums.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
@@ -149,7 +149,7 @@ export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: 
   });
   updateTask(state, task, status);
   removeTask(state, task, loss.unreachable && !hasEnded);
-  toFramework(framework, { type: 'UPDATE', status }, effects);
+  reportStatus(framework, status, effects);
 }
 
 /** Terminates an unreachable task that cannot reappear, and notifies its framework. */
@@ -187,7 +187,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   removeAddress(state, agent);
   stopPings(agent, effects);
   forgetCondition(state, agent);
-  effects.push({ type: 'ClearTimer', timer: reregisterTimer(agent) });
+  cancelReregistrationTimeout(agent, effects);
   if (agent.link !== null) closeLink(state, agent.link, reason, effects);
   dropLink(state, agent, effects);
   agentLost(state, agent.id, effects);

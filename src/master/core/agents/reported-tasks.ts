@@ -17,6 +17,7 @@ import { addExecutor, executorOf, removeExecutor } from '../tasks/executors.js';
 import { toAgent, toFramework } from '../send.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { awaitAcknowledgement, statusUpdate } from '../tasks/status-updates.js';
+import { noteReturn } from '../tasks/lost-tasks.js';
 import { masterStatus, forwardedState, repeatedStatus } from '../tasks/master-statuses.js';
 import {
   addTask,
@@ -80,6 +81,7 @@ export function addReportedTask(
   }
   takeOverPast(state, task, reported, agent);
   taskAdded(state, task);
+  noteReturn(task, reported, effects);
   return task;
 }
 
@@ -118,6 +120,7 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
+  if (task.framework.losses.writtenOff.has(task)) return;
 
   const { id: taskId, framework, agentId, executorId, statuses } = task;
   const reason = 'REASON_AGENT_REREGISTERED';
@@ -221,7 +224,7 @@ export function dropMissingExecutors(state: MasterState, agent: Agent, call: Cal
 
 /**
  * Adds back the tasks and executors that the agent reports, but that the master has removed. The master removes them
- * when the agent disconnects, if their framework has not enabled checkpointing.
+ * when the agent stays disconnected, if their framework has not enabled checkpointing.
  * - A running task's resources count as allocated again, and its framework is notified (unlike in Mesos).
  * - An ended task is added too, unless its terminal status has been acknowledged. The agent has yet to deliver that
  *   status, and until then a framework that asks about the task must not be told that it is gone.

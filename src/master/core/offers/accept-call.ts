@@ -3,8 +3,9 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { MasterEffect } from '../events.js';
 import { acceptOptimistic } from '../optimistic/accepts.js';
 import type { Framework, MasterState } from '../state.js';
+import { noteLaunch } from '../tasks/lost-tasks.js';
 import { upgradeOperation, validateOffers } from '../validation/index.js';
-import { mergeOffers, performAccept, refuseAll } from './accept.js';
+import { mergeOffers, performAccept, refuseAll, tasksOf } from './accept.js';
 import { acceptGang, gangOf } from './gang.js';
 import { findAcceptable } from './offer-table.js';
 
@@ -15,6 +16,8 @@ export function acceptOffers(
   effects: MasterEffect[],
 ): void {
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
+  if (call.operations.some((operation) => tasksOf(operation).length > 0)) noteLaunch(framework, effects);
+
   const gang = gangOf(state, call.offerIds);
   if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);
 

@@ -15,7 +15,14 @@ import type { MasterEffect } from '../events.js';
 import { frameworkOfTask } from '../frameworks/job-frameworks.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState, Task } from '../state.js';
-import { lossState, masterStatus, forwardedState, repeatedStatus, type StatusDetail } from './master-statuses.js';
+import {
+  lossState,
+  masterStatus,
+  forwardedState,
+  repeatedStatus,
+  reportStatus,
+  type StatusDetail,
+} from './master-statuses.js';
 
 const REASON = 'REASON_RECONCILIATION';
 
@@ -34,7 +41,7 @@ export function reconcile(
         )
       : wanted.map(({ taskId, agentId }) => statusOf(state, framework, taskId, agentId));
   for (const status of statuses) {
-    if (status !== null) toFramework(framework, { type: 'UPDATE', status }, effects);
+    if (status !== null) reportStatus(framework, status, effects);
   }
 }
 
@@ -51,7 +58,8 @@ export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects:
 }
 
 function latestOf(state: MasterState, task: Task): TaskStatus {
-  return repeatedStatus(state, task, forwardedState(task), 'Reconciliation: Latest task state');
+  const isLost = task.framework.losses.writtenOff.has(task) && forwardedState(task) !== 'TASK_FINISHED';
+  return repeatedStatus(state, task, isLost ? 'TASK_LOST' : forwardedState(task), 'Reconciliation: Latest task state');
 }
 
 /** The status with which to answer the reconciliation of one task; null if the master cannot tell its state yet. */

@@ -23,6 +23,7 @@ import { isRemovedFramework } from '../frameworks/removed.js';
 import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
+import { isWithheld } from './lost-tasks.js';
 import { forwardedState } from './master-statuses.js';
 import { countUpdates, recordedStatus, removeTask, setState, updateTask, withStatus } from './tasks.js';
 import { hasUpdateUuid, isUpdateUuid, setUpdateUuid } from './update-uuid.js';
@@ -99,6 +100,8 @@ export function statusUpdate(
   if (task !== undefined && status.state === 'TASK_KILLED') status = drainedStatus(state, agent, task, status);
   const { preemption } = state;
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
+  if (task !== undefined && isWithheld(task, status)) return withhold(state, task, status, update.latestState, effects);
+
   const isForwarded = framework !== undefined && (framework.successor ?? framework).link !== null;
   if (task !== undefined && status.uuid !== undefined) {
     // Record the update even if the framework is disconnected, because reconciliation must answer with this update's
@@ -112,17 +115,38 @@ export function statusUpdate(
   if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null, effects);
 }
 
+/** Applies a status that the framework must not get, and acknowledges it in the framework's place. */
+function withhold(
+  state: MasterState,
+  task: Task,
+  status: TaskStatus,
+  latestState: TaskState | undefined,
+  effects: MasterEffect[],
+): void {
+  const { agent, framework, id: taskId } = task;
+  const { uuid } = status;
+  state.counters.plain.valid_status_updates++;
+  updateTask(state, task, status, latestState);
+  if (isTerminal(status.state)) removeTask(state, task);
+  if (uuid === undefined) return;
+
+  toAgent(agent!, { type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, effects);
+}
+
 /**
  * Whether a batch of status updates can be forwarded unchanged, and applied in bulk. The updates share most fields, so
  * only the first is checked.
  */
 function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
+  const framework = state.frameworks.get(frameworkId);
   return (
     (status.state === 'TASK_STARTING' || status.state === 'TASK_RUNNING' || status.state === 'TASK_FINISHED') &&
     status.agentId === agent.id &&
     status.labels === undefined &&
     (status.executorId !== undefined || executorId === undefined) &&
-    (state.frameworks.get(frameworkId)?.link ?? null) !== null
+    framework !== undefined &&
+    framework.link !== null &&
+    framework.losses.writtenOff.size === 0
   );
 }
 

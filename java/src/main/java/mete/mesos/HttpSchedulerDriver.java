@@ -50,7 +50,7 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
   private final boolean implicitAcknowledgements;
   private final FrameworkSubscription framework;
   private final SchedulerEvents events;
-  private final PendingLaunches launches = new PendingLaunches();
+  private final UnfinishedTasks unfinished = new UnfinishedTasks();
 
   /** `credential` may be null. */
   public HttpSchedulerDriver(Scheduler scheduler, FrameworkInfo framework, Collection<String> suppressedRoles,
@@ -95,7 +95,7 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
 
   @Override
   final void onDisconnected() {
-    launches.mayBeLost();
+    unfinished.doubtAll();
     events.disconnected();
   }
 
@@ -110,15 +110,15 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
   }
 
   /** Notes that the master knows a task. */
-  final void hasStatus(TaskID task) {
-    launches.hasStatus(task);
+  final void hasStatus(TaskStatus status) {
+    unfinished.hasStatus(status);
   }
 
-  /** Asks the master about tasks whose launch may have been lost with a connection. */
-  final void reconcileLaunches() {
+  /** Asks the master about tasks whose launch or end may have been lost with a connection. */
+  final void reconcileDoubtful() {
     ProtoWriter body = new ProtoWriter();
-    List<TaskInfo> tasks = launches.doubtful();
-    for (TaskInfo task : tasks) body.message(1, taskAndAgent(task.getTaskId(), task.getSlaveId()));
+    Map<TaskID, SlaveID> tasks = unfinished.doubtful();
+    tasks.forEach((task, agent) -> body.message(1, taskAndAgent(task, agent)));
     if (!tasks.isEmpty()) call(SchedulerCall.RECONCILE, body);
   }
 
@@ -159,7 +159,7 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
   /** It may have been a launch, whose tasks would never get a status. */
   @Override
   final void onRejected() {
-    launches.mayBeLost();
+    unfinished.doubtLaunches();
   }
 
   final void decline(Collection<OfferID> offerIds) {
@@ -217,7 +217,7 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
   private Status accept(Collection<OfferID> offerIds, Collection<TaskInfo> tasks, ProtoWriter body, Filters filters) {
     if (!isRunning()) return status();
     events.answered(offerIds);
-    launches.add(tasks);
+    unfinished.add(tasks);
     if (!call(SchedulerCall.ACCEPT, body.bytes(3, filters.toByteArray()))) {
       for (TaskInfo task : tasks) later(() -> events.statusUpdate(lost(task)));
     }

@@ -37,7 +37,7 @@ final class SchedulerEvents {
       case 5: message(event.message(6)); break;
       case 6: failure(event.message(7)); break;
       case 7: driver.failNow(event.message(8).text(1)); break;
-      case 8: driver.reconcileLaunches(); break;
+      case 8: driver.reconcileDoubtful(); break;
       default: // Inverse offers and operations are unknown to this API.
     }
   }
@@ -51,7 +51,7 @@ final class SchedulerEvents {
       else scheduler.registered(driver, id, master);
     });
     wasRegistered = true;
-    driver.reconcileLaunches();
+    driver.reconcileDoubtful();
   }
 
   private void offers(List<byte[]> encoded) throws IOException {
@@ -86,7 +86,7 @@ final class SchedulerEvents {
   }
 
   void statusUpdate(TaskStatus status) {
-    driver.hasStatus(status.getTaskId());
+    driver.hasStatus(status);
     driver.call(() -> {
       scheduler.statusUpdate(driver, status);
       driver.handled(status);

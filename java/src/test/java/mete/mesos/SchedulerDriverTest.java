@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -314,6 +315,22 @@ class SchedulerDriverTest {
     master.send(8, 9, new ProtoWriter());
     driver.reviveOffers();
     master.expect(REVIVE);
+  }
+
+  @Test
+  void asksTheNextMasterAboutTasksThatHaveNotEnded() throws Exception {
+    subscribe();
+    driver.launchTasks(Collections.singleton(offer("O")), Arrays.asList(task("ended"), task("running")));
+    master.expect(ACCEPT);
+    sendStatus("ended", TaskState.TASK_FINISHED);
+    master.expect(ACKNOWLEDGE);
+    sendStatus("running", TaskState.TASK_RUNNING);
+    master.expect(ACKNOWLEDGE);
+    master.disconnect();
+    master.accept(subscribed());
+    ProtoReader asked = master.expect(RECONCILE).message(9);
+    assertEquals(1, asked.all(1).size());
+    assertEquals("running", asked.message(1).message(1).text(1));
   }
 
   @Test

@@ -1,0 +1,104 @@
+/** Tasks without `checkpoint` whose agent disconnects, and tasks that return after TASK_LOST. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TaskMessage } from '../../src/protocol/messages/task.js';
+import { launched, reregisterAgent, running } from './agent-fixtures.js';
+import { type AgentPeer, asTask, World } from './harness.js';
+
+const LOSSES: Record<string, (world: World, agent: AgentPeer) => void> = {
+  disconnected(world, agent) {
+    agent.close();
+    world.advance(5000);
+  },
+  unreachable(world, agent) {
+    agent.answersPings = false;
+    world.advance(100_000);
+  },
+};
+
+function scene() {
+  const world = new World();
+  const framework = world.framework();
+  const agent = world.agent();
+  launched(world, framework, agent, 't');
+  const frameworks = [world.state.frameworks.get(framework.id)!.info];
+  return {
+    world,
+    framework,
+    agent,
+    states: () => framework.statuses().map(({ taskId, state }) => `${taskId} ${state}`),
+    comeBack: (more: Partial<TaskMessage> = {}) =>
+      reregisterAgent(world, agent, { frameworks, tasks: [running(framework, agent, 't', more)] }),
+  };
+}
+
+test('[B35] a connection that is reset loses no task', () => {
+  const { world, agent, states, comeBack } = scene();
+  agent.close();
+  world.advance(3000);
+  const again = comeBack();
+  world.advance(60_000);
+  assert.deepEqual([states(), again.take('KILL_TASK')], [[], []]);
+});
+
+for (const [name, lose] of Object.entries(LOSSES)) {
+  test(`a lost task whose agent was ${name} is killed without a further status if others were launched`, () => {
+    const { world, framework, agent, states, comeBack } = scene();
+    lose(world, agent);
+    assert.deepEqual(states(), ['t TASK_LOST']);
+    launched(world, framework, world.agent(), 'retry');
+
+    const again = comeBack();
+    assert.equal(again.takeOne('KILL_TASK').taskId, 't');
+    assert.deepEqual(states(), []);
+    framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t') }] });
+    assert.deepEqual(states(), ['t TASK_LOST']);
+
+    again.update(framework.id, again.status('t', 'TASK_KILLED'));
+    assert.deepEqual(states(), []);
+    assert.equal(again.takeOne('STATUS_UPDATE_ACKNOWLEDGEMENT').taskId, 't');
+    assert.deepEqual([...world.state.frameworks.get(framework.id)!.tasks.keys()], ['retry']);
+  });
+
+  test(`a framework that never retries gets the result of a lost task whose agent was ${name}`, () => {
+    const { world, framework, agent, states, comeBack } = scene();
+    lose(world, agent);
+    const again = comeBack();
+    world.advance(60_000);
+    again.update(framework.id, again.status('t', 'TASK_FINISHED'));
+    assert.deepEqual(again.take('KILL_TASK'), []);
+    assert.deepEqual(states(), ['t TASK_LOST', 't TASK_RUNNING', 't TASK_FINISHED']);
+  });
+}
+
+test('a lost task that returns before its retry is killed when the retry is launched', () => {
+  const { world, framework, agent, comeBack } = scene();
+  LOSSES.disconnected!(world, agent);
+  const again = comeBack();
+  assert.deepEqual(again.take('KILL_TASK'), []);
+  framework.take();
+  const kills = () => world.log.filter((effect) => effect.type === 'Send' && effect.message.type === 'KILL_TASK');
+  launched(world, framework, again, 'retry');
+  assert.equal(kills().length, 1);
+});
+
+test('a lost task that finishes before the kill reaches it still delivers its result', () => {
+  const { world, framework, agent, states, comeBack } = scene();
+  LOSSES.disconnected!(world, agent);
+  states();
+  launched(world, framework, world.agent(), 'other');
+  const again = comeBack();
+  again.update(framework.id, again.status('t', 'TASK_FINISHED'));
+  assert.deepEqual(states(), ['t TASK_FINISHED']);
+});
+
+test('a task that has ended with its agent is reported as lost once', () => {
+  for (const awayMs of [1000, 6000]) {
+    const { world, framework, agent, states, comeBack } = scene();
+    agent.close();
+    world.advance(awayMs);
+    const end = agent.status('t', 'TASK_LOST', { source: 'SOURCE_AGENT', reason: 'REASON_AGENT_RESTARTED' });
+    comeBack({ state: 'TASK_LOST', statuses: [end] }).update(framework.id, end);
+    assert.deepEqual(states(), ['t TASK_LOST']);
+  }
+});
