@@ -2,8 +2,8 @@
  * Allocation runs: processes timers in order, and runs one engine cycle for each.
  *
  * Timers fire by deadline, then by creation. A batch timer is set again after its run, relative to the time then. A
- * pending event-driven run was triggered before the clock moved, so it runs first, at the old time. But however late a
- * run is, it obeys no filter that ended more than an interval ago.
+ * pending event-driven run was triggered before the clock moved, so it runs first, at the old time. So a filter holds for at
+ * least one allocation, however late that is.
  */
 import { invalid } from '../base/errors.js';
 import { checkTime } from './checks/checks.js';
@@ -40,7 +40,6 @@ export function runRows(state: AllocatorState, atMs: number, awaited = NO_FRAMEW
   if (atMs > beforeMs) state.clockMs = atMs;
   advanceUsage(state);
   if (state.inferringClients.size > 0) inferLaunches(state);
-  state.filters.expire(state.clockMs - state.settings.allocationIntervalMs, -Infinity);
   runPending(state, beforeMs, offers);
   const now = state.clockMs;
   const dueMs = state.nextBatchMs;

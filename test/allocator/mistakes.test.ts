@@ -67,21 +67,34 @@ for (const { name, factory } of ENGINES) {
     assert.equal(allocator.framework('f').demand.get('r')[0].wanted, 1);
   });
 
-  test(`a late run obeys a filter only if it ended at most an interval ago (${name})`, () => {
-    const countsAt = (atMs) => {
+  test(`a filter holds for one allocation, however late that is (${name})`, () => {
+    for (const atMs of [6000, 6001, 60_000]) {
       const { allocator, table } = offered();
       allocator.recoverRows(table, null, { refuseSeconds: 5 });
       allocator.updateUnavailability('a', { startMs: 1e9 });
       assert.equal(allocator.run(0).inverseOffers.length, 1);
       allocator.updateInverseOffer('a', 'f', 'DECLINE', { refuseSeconds: 5 });
-      const { offers, inverseOffers } = allocator.run(atMs);
-      return [offers.length, inverseOffers.length];
-    };
-    assert.deepEqual([6000, 6001, 60_000].map(countsAt), [
-      [0, 0],
-      [3, 1],
-      [3, 1],
-    ]);
+
+      assert.deepEqual(allocator.run(atMs), { offers: [], inverseOffers: [] });
+      const { offers, inverseOffers } = allocator.run(atMs + 1000);
+      assert.deepEqual([offers.length, inverseOffers.length], [3, 1]);
+    }
+  });
+
+  test(`with long steps, a framework that always declines does not starve a busy one (${name})`, () => {
+    for (const stepMs of [1000, 10_000, 60_000]) {
+      const allocator = new HierarchicalAllocator({ engine: factory });
+      allocator.addAgent({ id: 'a', total: parseResources('cpus:16;mem:8192') });
+      for (const id of ['busy', 'idle']) allocator.addFramework({ id, roles: [id] });
+
+      for (let step = 0; step < 40; step++) {
+        for (const offer of allocator.run(step * stepMs).offers) {
+          if (offer.frameworkId === 'idle') allocator.recoverOffers([offer], { refuseSeconds: 5 });
+          else allocator.recoverOffers([{ ...offer, resources: offer.resources.minus(SIZE) }]);
+        }
+      }
+      assert.ok(allocator.agent('a').available.isEmpty, `steps of ${stepMs} ms`);
+    }
   });
 
   test(`forks and restored allocators belong to the exported class, and list() throws after close() (${name})`, () => {

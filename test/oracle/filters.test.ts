@@ -37,13 +37,9 @@ test('oracle filters: a filter set before the batch timer ends before that batch
 
 test('oracle filters: a late run runs the due batch first, then expires younger filters', () => {
   const oracle = declined(0.5, 1000);
-  assert.deepEqual(lines(oracle.run(1999)), []);
+  assert.deepEqual(lines(oracle.run(60_000)), []);
   assert.equal(active(oracle), 0);
-  assert.equal(oracle.nextDeadlineMs(), 2999);
-});
-
-test('oracle filters: a run first expires the filters that ended more than an interval ago', () => {
-  for (const atMs of [2001, 60_000]) assert.deepEqual(lines(declined(0.5, 1000).run(atMs)), EVERYTHING);
+  assert.equal(oracle.nextDeadlineMs(), 61_000);
 });
 
 test('oracle filters: zero seconds and an absent filter have no effect', () => {

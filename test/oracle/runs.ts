@@ -8,10 +8,9 @@ import { inferLaunches } from './offered.js';
 import type { OracleState } from './state.js';
 import type { Quota, RunResult } from './types.js';
 
-/** Ends the filters of an interval ago. Then the triggered run, and all due timers, including the batch, by deadline and creation. */
+/** The triggered run, then all due timers, including the batch, by deadline and creation. */
 export function runDue(state: OracleState, sent: RunResult): void {
   inferAll(state);
-  state.timers.endFilters(state.timers.nowMs - state.settings.allocationIntervalMs);
   if (state.runPending) {
     const some = state.candidates.size < state.agents.size;
     if (!state.paused) state.note(some ? 'event run over some agents' : 'event run');

@@ -57,15 +57,6 @@ export class OracleTimers {
     }
   }
 
-  /** Fires the timers of filters that have ended before this time. */
-  endFilters(beforeMs: number): void {
-    for (const timer of this.timers) {
-      if (timer.deadlineMs >= beforeMs || (timer.purpose !== 'filter' && timer.purpose !== 'inverse filter')) continue;
-      this.cancel(timer);
-      timer.act();
-    }
-  }
-
   private testify(first: Timer, due: readonly Timer[]): void {
     const together = due.filter(({ deadlineMs }) => deadlineMs === first.deadlineMs).map(({ purpose }) => purpose);
     const situation = first.purpose === 'filter' ? 'before' : first.purpose === 'batch' ? 'after' : null;

@@ -30,10 +30,6 @@ export function makeInverseOffers(
   dueMs: number,
   generation: number,
 ): InverseOffer[] {
-  // A late run obeys no filter that ended more than an interval ago.
-  const longAgoMs = state.clockMs - state.settings.allocationIntervalMs;
-  const due = longAgoMs <= dueMs ? { dueMs, generation } : { dueMs: longAgoMs, generation: -Infinity };
-
   const made: InverseOffer[] = [];
   const agents = [...state.inMaintenance].sort((a, b) => a.ordinal - b.ordinal);
   for (const agent of agents) {
@@ -42,7 +38,7 @@ export function makeInverseOffers(
     const holders = [...new Set(agent.holders.map((client) => client.framework))];
     for (const framework of holders.sort((a, b) => compareUtf8(a.id, b.id))) {
       if (!framework.active || outstanding.has(framework.id)) continue;
-      if (isFiltered(framework, agent, due.dueMs, due.generation)) continue;
+      if (isFiltered(framework, agent, dueMs, generation)) continue;
       outstanding.add(framework.id);
       made.push({ frameworkId: framework.id, agentId: agent.id, unavailability });
     }
