@@ -9,7 +9,12 @@ export {
   type Scheduler,
   SchedulerDriver,
 } from './framework/driver/shell/scheduler-driver.js';
-export type { Demand, ReviveOptions, SchedulerDriverOptions } from './framework/driver/shell/scheduler-options.js';
+export type {
+  Demand,
+  DriverRequest,
+  ReviveOptions,
+  SchedulerDriverOptions,
+} from './framework/driver/shell/scheduler-options.js';
 export type { LogFields, LogLevel } from './base/core.js';
 export type { TlsFiles } from './platform/tls/tls.js';
 export type { CommandInfo, FiltersMessage, Resource as ResourceMessage } from './protocol/messages/common.js';

@@ -13,9 +13,7 @@ allocator.addFramework({ id: 'batch', roles: ['dev'], capabilities: ['MULTI_ROLE
 for (const offer of allocator.run(0).offers) {
   console.log(`${offer.frameworkId} is offered ${offer.resources.toString()} on ${offer.agentId}`);
   // Each framework launches a task of one cpu and declines the rest for 10 s.
-  const task = parseResources('cpus:1;mem:512');
-  const rest = offer.resources.minus(task);
-  allocator.recoverResources(offer.frameworkId, offer.agentId, offer.role, rest, { refuseSeconds: 10 });
+  allocator.answerOffer(offer, [parseResources('cpus:1;mem:512')], { refuseSeconds: 10 });
 }
 for (const offer of allocator.run(1000).offers) {
   console.log(`a second later: ${offer.frameworkId} is offered ${offer.resources.toString()} on ${offer.agentId}`);

@@ -35,15 +35,17 @@ import {
   checkForce,
   checkFrameworkOptions,
   checkFrameworkUpdate,
+  checkList,
   checkOperations,
-  checkQuotas,
-  checkQuotaShape,
   checkRequests,
+  checkResourcesOf,
   checkRoleUsages,
   checkText,
   checkUnavailability,
   checkWeights,
   listOfHostnames,
+  quotaOf,
+  quotasOf,
 } from './checks/input-checks.js';
 import * as inverse from './offers/inverse-offers.js';
 import type {
@@ -62,6 +64,7 @@ import type {
   LaunchedTasks,
   OfferRows,
   PlainDemandRequest,
+  QuotaAmounts,
   ReturnedOffer,
   Unavailability,
   Used,
@@ -70,11 +73,17 @@ import { checkEnd, checkExpectedEnds, checkHeld } from './scheduler/cluster/chec
 import { expectEnds, moveEnd } from './scheduler/cluster/ends.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './roles/quota.js';
-import type { Quota } from './roles/role-tree.js';
 import { OfferColumns } from './offers/offer-rows.js';
 import { OptimisticCalls } from './offers/optimistic-calls.js';
-import { answerRows } from './offers/answered-rows.js';
-import { recoverOffers, recoverResources, recoverRows, releaseTasks } from './offers/returned-offers.js';
+import { answerOffer, answerRows } from './offers/answers.js';
+import {
+  checkOffer,
+  isOffer,
+  recoverOffers,
+  recoverResources,
+  recoverRows,
+  releaseTasks,
+} from './offers/returned-offers.js';
 import { SteeringCalls } from './offers/steering-calls.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
@@ -271,7 +280,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /**
    * Recovers resources from a framework. With `filters` they are not offered to it again for `refuseSeconds` (5 if
-   * absent). `isUnused`: they are from an offer, not from an ended task, and count as demand again. Throws NOT_HELD.
+   * absent). `isUnused`: they are from an offer, not from an ended task, and count as demand again. Throws NOT_HELD,
+   * and INVALID_ARGUMENT for the rest of an offer if the stated demand has several sizes: use `answerOffer` then.
    */
   recoverResources(
     frameworkId: string,
@@ -291,6 +301,17 @@ export class HierarchicalAllocator extends AllocatorQueries {
     checkText('role', role);
     checkResources('resources', resources);
     recoverResources(this.returns, { frameworkId, agentId, role, resources }, filters, isUnused);
+  }
+
+  /**
+   * Answers an offer. Its framework keeps what the tasks use, and they count against its stated demand. The rest is
+   * recovered as by `recoverOffers`. Throws NOT_HELD, which names the offer or the task.
+   */
+  answerOffer(offer: ReturnedOffer, tasks: readonly Resources[], filters: Filters | null = null): void {
+    if (!isOffer(offer)) checkOffer('offer', offer);
+    checkList('tasks', tasks, checkResourcesOf);
+    checkFilters(filters);
+    answerOffer(this.returns, offer, tasks, filters);
   }
 
   /** Recovers unused offers, all or none; as `recoverResources` for each of them, but faster. Throws NOT_HELD. */
@@ -385,16 +406,15 @@ export class HierarchicalAllocator extends AllocatorQueries {
    * Sets the quota of several roles, all or none. Unless forced, guarantees above the cluster's capacity and limits
    * below a role's consumption are rejected with INVALID_QUOTA.
    */
-  updateQuotas(quotas: ReadonlyMap<string, Quota>, options: { readonly force?: boolean } = {}): void {
-    checkQuotas(quotas);
+  updateQuotas(quotas: ReadonlyMap<string, QuotaAmounts>, options: { readonly force?: boolean } = {}): void {
+    const checked = quotasOf(quotas);
     checkForce(options);
-    quota.updateQuotas(this.settledState(), quotas, options.force ?? false);
+    quota.updateQuotas(this.settledState(), checked, options.force ?? false);
   }
 
   /** Sets guarantees and limits of a top-level role without checking capacity. Throws INVALID_QUOTA. */
-  updateQuota(role: string, value: Quota): void {
-    checkQuotaShape(role, value);
-    quota.updateQuota(this.settledState(), role, value);
+  updateQuota(role: string, value: QuotaAmounts): void {
+    quota.updateQuota(this.settledState(), role, quotaOf(role, value));
   }
 
   /** Sets weights of roles against their siblings; all or none. Throws INVALID_WEIGHT. */
@@ -423,9 +443,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
   }
 
   /** Pauses allocation after a failover until enough agents have reregistered; see docs/internals/allocator.md. */
-  recover(expectedAgentCount: number, quotas: ReadonlyMap<string, Quota>): void {
-    checkQuotas(quotas);
-    quota.recover(this.settledState(), expectedAgentCount, quotas);
+  recover(expectedAgentCount: number, quotas: ReadonlyMap<string, QuotaAmounts>): void {
+    quota.recover(this.settledState(), expectedAgentCount, quotasOf(quotas));
   }
 
   /** Restores a snapshot. `options` must be as before, except engine and stopwatch. Throws INVALID_SNAPSHOT. */

@@ -59,10 +59,17 @@ export interface DemandRequest {
   readonly id?: string;
 }
 
-/** A `DemandRequest` with plain amounts, such as `{ cpus: 1 }`. */
+/** A `DemandRequest` with plain amounts, such as `{ cpus: 1 }`, or with `Resources`. */
 export type PlainDemandRequest = Omit<DemandRequest, 'resources'> & {
-  readonly resources: Readonly<Record<string, number>>;
+  readonly resources: Readonly<Record<string, number>> | Resources;
 };
+
+/** A quota whose parts are plain amounts, such as `{ cpus: 6 }`, scalar `Resources`, or maps of thousandths. */
+export interface QuotaAmounts {
+  readonly guarantees: Readonly<Record<string, number>> | Resources | Quantities;
+  /** Absent names are unlimited. `Resources` have no zeros, so give a limit of 0 as a plain amount. */
+  readonly limits: Readonly<Record<string, number>> | Resources | Quantities;
+}
 
 /** A request, and how much of it is left. */
 export interface DemandState extends DemandRequest {

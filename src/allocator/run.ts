@@ -9,7 +9,6 @@ import { invalid } from '../base/errors.js';
 import { checkTime } from './checks/checks.js';
 import { sendAwaiting } from './demand/demand.js';
 import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs } from './demand/gangs.js';
-import { inferLaunches } from './demand/inferred-launches.js';
 import { CycleVisits } from './offers/cycle-visits.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
@@ -39,7 +38,6 @@ export function runRows(state: AllocatorState, atMs: number, awaited = NO_FRAMEW
   const beforeMs = state.clockMs;
   if (atMs > beforeMs) state.clockMs = atMs;
   advanceUsage(state);
-  if (state.inferringClients.size > 0) inferLaunches(state);
   runPending(state, beforeMs, offers);
   const now = state.clockMs;
   const dueMs = state.nextBatchMs;
@@ -60,7 +58,6 @@ export function allocateRows(state: AllocatorState, atMs: number, awaited = NO_F
   const generation = atMs > state.clockMs ? state.generation : ALL_GENERATIONS;
   if (atMs > state.clockMs) state.clockMs = atMs;
   advanceUsage(state);
-  if (state.inferringClients.size > 0) inferLaunches(state);
   state.pending = false;
   batch(state, { dueMs: state.clockMs, generation }, awaited, offers);
   if (state.resumeAtMs <= state.clockMs) resume(state);

@@ -135,8 +135,6 @@ export interface AllocatorState {
   readonly rerankedRoles: Set<RoleClients>;
   /** Clients that wait for resources that no agent has, with the number of kinds when their demand was sent. */
   readonly awaitingKinds: Map<Client, number>;
-  /** Clients with offers whose launches the next run infers. */
-  readonly inferringClients: Set<Client>;
   /** Whether the caller reports all launches, and otherwise returns only whole offers, as a master does. */
   reportsLaunches: boolean;
   readonly totals: ClusterTotals;
@@ -318,7 +316,6 @@ export function createState(options: AllocatorOptions): AllocatorState {
     needsAnotherRun: false,
     rerankedRoles: new Set(),
     awaitingKinds: new Map(),
-    inferringClients: new Set(),
     reportsLaunches: false,
     totals: new ClusterTotals(),
     families: new SentFamilies(),

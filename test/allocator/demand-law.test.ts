@@ -23,6 +23,9 @@ const ANSWERS = {
       allocator.recoverOffers([table.offer(row)], FILTERS);
     }
   },
+  answerOffer(allocator, { table, row }, resources) {
+    allocator.answerOffer(table.offer(row), resources, FILTERS);
+  },
   recoverResources(allocator, { table, row }, resources) {
     const { frameworkId, agentId, role, resources: whole } = table.offer(row);
     const rest = resources.reduce((left, task) => left.minus(task), whole);
@@ -32,7 +35,7 @@ const ANSWERS = {
 
 function playSeed(engine, call, seed, isPinned = false) {
   const random = createRandom(seed);
-  const habits = { isInOrder: call === 'recoverResources', isPinned };
+  const habits = { hasOneSize: call === 'recoverResources', isPinned };
   const cast = castOf(random, habits);
   let allocator = new HierarchicalAllocator({ engine });
   let nowMs = 0;
@@ -72,11 +75,8 @@ function playSeed(engine, call, seed, isPinned = false) {
   allocator.close();
 }
 
-for (const [call, order] of [
-  ['answerRows', 'in any order'],
-  ['recoverResources', 'in the order of the requests'],
-]) {
-  test(`with ${call}, all stated tasks start if they are launched ${order}`, () => {
+for (const call of Object.keys(ANSWERS)) {
+  test(`with ${call}, all stated tasks start in whatever order they are launched`, () => {
     for (let seed = 1; seed <= seedCount(200); seed++) {
       assert.doesNotThrow(() => playSeed(ENGINES[seed % ENGINES.length].factory, call, seed), `seed ${seed}`);
     }
@@ -86,49 +86,9 @@ for (const [call, order] of [
 test('all stated tasks start if requests of equal size are for different agents', () => {
   for (let seed = 1; seed <= seedCount(200); seed++) {
     const { factory } = ENGINES[seed % ENGINES.length];
-    assert.doesNotThrow(() => playSeed(factory, 'answerRows', seed, true), `seed ${seed}`);
-  }
-});
-
-/** Launches in the order of the requests, and answers the first offer after the next run. Returns the waiting tasks. */
-function playLate(agents, requests) {
-  const allocator = new HierarchicalAllocator({ engine: ENGINES[0].factory });
-  const demand = requests.map(([cpus, mem, count]) => ({ resources: { cpus, mem }, count }));
-  const waiting = demand.flatMap(({ resources, count }) => Array(count).fill(resourcesOf(resources)));
-  agents.forEach((cpus, at) => allocator.addAgent({ id: `${at}`, total: resourcesOf({ cpus, mem: 4096 }) }));
-  allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: demand } });
-
-  const open = [];
-  for (let second = 0; second < 10; second++) {
-    open.push(...allocator.run(second * 1000).offers);
-    for (const { agentId, resources } of open.splice(second === 0 ? 1 : 0)) {
-      let rest = resources;
-      for (const task of [...waiting]) {
-        if (rest.contains(task)) rest = rest.minus(waiting.splice(waiting.indexOf(task), 1)[0]);
-      }
-      allocator.recoverResources('f', agentId, 'r', rest, FILTERS);
-    }
-  }
-  assert.deepEqual(allocator.run(20_000).offers, []);
-  return waiting;
-}
-
-test('with recoverResources, no task is stranded by an offer that is answered after later ones', () => {
-  for (const [cpus, mem, count] of [
-    [3, 256, 1],
-    [1, 256, 2],
-    [2, 512, 1],
-  ]) {
-    assert.deepEqual(
-      playLate(
-        [3, 3],
-        [
-          [cpus, mem, count],
-          [3, 768, 1],
-        ],
-      ),
-      [],
-      `${count} of ${cpus} cpus`,
+    assert.doesNotThrow(
+      () => playSeed(factory, seed % 4 < 2 ? 'answerRows' : 'answerOffer', seed, true),
+      `seed ${seed}`,
     );
   }
 });
@@ -152,13 +112,61 @@ function offered() {
     allocator.answerRows(table, null, { rows: sizes.map(() => 0), resources: sizes.map(resourcesOf) });
   };
   assert.deepEqual(wanted(), [3, 5]);
-  return { allocator, wanted, launch };
+  return { allocator, wanted, launch, offer: table.offer(0) };
 }
 
 test('launches of stated sizes replace the tasks that their offer was cut for', () => {
   const { wanted, launch } = offered();
   launch(SMALL, SMALL, SMALL);
   assert.deepEqual(wanted(), [5, 2]);
+});
+
+test('with several sizes, the rest of an offer is refused without a report, and nothing changes', () => {
+  const { allocator, wanted, offer } = offered();
+  const before = allocator.snapshot();
+  const refusal = {
+    code: 'INVALID_ARGUMENT',
+    message: /demand of f in role r has tasks of several sizes.*answerOffer/s,
+  };
+  for (const resources of [resourcesOf(SMALL), resourcesOf(LARGE), parseResources('')]) {
+    assert.throws(() => allocator.recoverResources('f', 'a', 'r', resources, FILTERS), refusal);
+    assert.throws(() => allocator.recoverOffers([{ ...offer, resources }]), refusal);
+  }
+  assert.deepEqual(allocator.snapshot(), before);
+
+  allocator.recoverResources('f', 'a', 'r', offer.resources, FILTERS);
+  assert.deepEqual(wanted(), [5, 5]);
+});
+
+test('with several sizes, a task may end although its offer was never answered', () => {
+  const { allocator, wanted } = offered();
+  allocator.recoverResources('f', 'a', 'r', resourcesOf(LARGE));
+  assert.deepEqual(wanted(), [3, 5]);
+});
+
+test('an offer from before the demand may be declined, although it is a part of a newer one', () => {
+  const { allocator, offer } = offered();
+  const demand = [LARGE, SMALL].map((resources) => ({ resources, count: 5 }));
+  allocator.updateAgent('a', { total: parseResources('cpus:10;mem:1000') });
+  allocator.setDemand('f', 'r', demand);
+  assert.equal(allocator.run(1).offers[0].resources.amount('cpus'), 6);
+
+  allocator.recoverOffers([offer]);
+  assert.ok(allocator.agent('a').available.equals(offer.resources));
+});
+
+test('answerOffer refuses tasks that do not fit, and an offer that is not held', () => {
+  const { allocator, wanted, offer } = offered();
+  const tasks = [SMALL, LARGE, LARGE].map(resourcesOf);
+  const before = allocator.snapshot();
+  assert.throws(() => allocator.answerOffer(offer, tasks), { code: 'NOT_HELD', field: 'task 2' });
+  assert.throws(() => allocator.answerOffer(offer, [SMALL as never]), { code: 'INVALID_ARGUMENT', field: 'tasks[0]' });
+  assert.deepEqual(allocator.snapshot(), before);
+
+  allocator.answerOffer(offer, tasks.slice(0, 2));
+  assert.throws(() => allocator.answerOffer(offer, []), { code: 'NOT_HELD', field: 'offer' });
+  assert.deepEqual(wanted(), [4, 4]);
+  assert.ok(allocator.agent('a').available.equals(resourcesOf(SMALL)));
 });
 
 test('after a launch of another size, the tasks that fit into the rest are wanted again', () => {

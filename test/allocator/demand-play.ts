@@ -31,8 +31,8 @@ export interface Stage<O extends PlayedOffer> {
 }
 
 export interface Habits {
-  /** Whether frameworks launch all that fits, in the order of their requests, and answer offers in their order. */
-  readonly isInOrder: boolean;
+  /** Whether all requests of a framework have the same size. */
+  readonly hasOneSize?: boolean;
   readonly mergesOffers?: boolean;
   /** Whether requests have equal sizes, and some are for one agent. */
   readonly isPinned?: boolean;
@@ -79,14 +79,15 @@ export function statedBy({ demands, pins }: Cast, idOf: (agent: number) => strin
   });
 }
 
-export function castOf(random: Random, { isInOrder, isPinned = false }: Habits): Cast {
+export function castOf(random: Random, { hasOneSize = false, isPinned = false }: Habits): Cast {
   if (isPinned) return pinnedCast(random);
 
   const shapes = [random.pick(SHAPES), random.pick(SHAPES)];
-  const hasDurations = !isInOrder && random.chance(0.25);
+  const hasDurations = !hasOneSize && random.chance(0.25);
   const demands = Array.from({ length: random.whole(1, 3) }, () => {
     const sizes = shuffled(random, random.chance(0.3) ? SIZES.filter(({ cpus, mem }) => mem <= 200 * cpus) : SIZES);
-    return sizes.slice(0, random.whole(1, 4)).map((resources) => {
+    return sizes.slice(0, random.whole(1, 4)).map((size) => {
+      const resources = hasOneSize ? { ...sizes[0]! } : size;
       const duration = hasDurations && random.chance(0.5) ? { durationMs: 86_400_000 } : {};
       return { resources, count: random.whole(1, 12), ...duration };
     });
@@ -104,7 +105,7 @@ function add(room: Size, size: Size, sign: number): void {
 }
 
 export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: Habits, stage: Stage<O>): void {
-  const { isInOrder, mergesOffers = false, isPinned = false } = habits;
+  const { mergesOffers = false, isPinned = false } = habits;
   const suits = (size: Size, agent: number): boolean => (cast.pins.get(size) ?? agent) === agent;
   const waiting = cast.demands.map((demand) => demand.flatMap(({ resources, count }) => Array(count).fill(resources)));
   const free = cast.agents.map((size) => ({ ...size }));
@@ -119,7 +120,7 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
     for (const offer of offers) add(room, offer, 1);
 
     const tasks: Size[] = [];
-    for (const size of isInOrder ? [...waiting[framework]!] : shuffled(random, waiting[framework]!)) {
+    for (const size of shuffled(random, waiting[framework]!)) {
       if (!fits(size, room) || !suits(size, agent) || (isFickle && random.chance(0.8))) continue;
       add(room, size, -1);
       add(free[agent]!, size, -1);
@@ -150,14 +151,13 @@ export function play<O extends PlayedOffer>(random: Random, cast: Cast, habits: 
       // Among equal sizes, a finished request may be offered for as long as the task that it was confused with waits.
       if (isPinned && steps >= 30 && waiting.flat().length > 0) return;
       assert.ok(steps < 200, 'the offers do not end');
-      const isFickle = !isInOrder && steps < 3;
+      const isFickle = steps < 3;
       step++;
-      for (const offer of stage.step())
-        open.push({ offer, dueStep: step + (isInOrder ? delay : random.whole(0, delay)) });
+      for (const offer of stage.step()) open.push({ offer, dueStep: step + random.whole(0, delay) });
       quiet = open.length === 0 ? quiet + 1 : 0;
 
       const due = open.filter(({ dueStep }) => dueStep <= step).map(({ offer }) => offer);
-      for (const offer of isInOrder ? due : shuffled(random, due)) {
+      for (const offer of shuffled(random, due)) {
         if (isFickle && random.chance(0.1)) restate(offer.framework);
         if (!open.some((one) => one.offer === offer)) continue;
 

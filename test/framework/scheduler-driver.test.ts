@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { type Scheduler, SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { Demand } from '../../src/framework/driver/shell/scheduler-options.js';
+import { parseResources } from '../../src/resources/parse-text.js';
 import type { DemandRequestMessage } from '../../src/protocol/messages/demand.js';
 import type { SchedulerCall } from '../../src/protocol/messages/messages.js';
 import { LIMITS } from '../../src/protocol/schema/schema.js';
@@ -259,7 +260,7 @@ test('an invalid demand throws where it is stated, and the driver continues', as
       stating([longExpression])(); // the master may allow it
       const capabilities = [{ type: 'MULTI_ROLE' as const }];
       driver.call({ type: 'UPDATE_FRAMEWORK', frameworkInfo: { ...FRAMEWORK, capabilities, roles: ['b'] } });
-      stating([request])();
+      stating([{ resources: parseResources('cpus:1') }])();
       driver.stop();
     },
   };

@@ -15,7 +15,7 @@ function executor(executorId, text) {
 
 function playSeed(seed, isPinned = false) {
   const random = createRandom(seed);
-  const habits = { isInOrder: false, mergesOffers: random.chance(0.3), isPinned };
+  const habits = { mergesOffers: random.chance(0.3), isPinned };
   const cast = castOf(random, habits);
   const world = new World();
   const agents = cast.agents.map((size) => world.agent(textOf(size)));
@@ -96,11 +96,55 @@ test('a task group counts as one task', () => {
   assert.deepEqual(wantedBy(world, framework), [5, 4]);
 });
 
-test('a rejected task is still wanted', () => {
+test('a launch that gets TASK_ERROR counts as one of its size', () => {
+  const size = 'cpus:2;mem:200;disk:2';
+  const { command: _command, ...own } = executor('e', 'cpus:1;mem:100;disk:2');
+  const groupOf = (tasks) => ({
+    type: 'LAUNCH_GROUP',
+    launchGroup: { executor: { ...own, type: 'DEFAULT' }, taskGroup: { tasks } },
+  });
+  const cases = [
+    [(offer) => launchOf([task('a', offer, size), task('a', offer, size)]), [5, 3]],
+    [(offer) => launchOf([task('a/b', offer, size)]), [5, 4]],
+    [(offer) => groupOf(['a', 'b/c'].map((id) => task(id, offer, 'cpus:0.5;mem:50'))), [5, 4]],
+    // A task of no stated size counts for the only size that the offer was cut for.
+    [(offer) => launchOf([task('a', offer, 'cpus:100')]), [4, 5]],
+    [(offer) => launchOf([{ ...task('a', offer), resources: [{ name: 'cpus', type: 'SCALAR', scalar: -1 }] }]), [4, 5]],
+    [(offer) => launchOf([task('a', offer, 'cpus:3;mem:300'), task('a', offer, 'cpus:3;mem:300')]), [3, 5]],
+  ] as const;
+
+  cases.forEach(([operationOn, wanted], at) => {
+    const { world, framework, offer } = offered();
+    framework.accept([offer], [operationOn(offer)]);
+    assert.equal(framework.statuses()[0].state, 'TASK_ERROR');
+    assert.deepEqual(wantedBy(world, framework), wanted, `case ${at}`);
+  });
+});
+
+test('a task that does not match the schema counts, too', () => {
   const { world, framework, offer } = offered();
-  framework.launch(offer, task('a', offer, 'cpus:2;mem:200;disk:2'), task('a', offer, 'cpus:2;mem:200;disk:2'));
+  const tasks = [{ taskId: 'a', agentId: offer.agentId, isGrouped: false, message: 'invalid' }];
+  world.feed({ type: 'CallRefused', link: framework.link, call: 'ACCEPT', reason: 'invalid', tasks, operations: [] });
+  framework.accept([offer], []);
   assert.equal(framework.statuses()[0].state, 'TASK_ERROR');
-  assert.deepEqual(wantedBy(world, framework), [5, 4]);
+  assert.deepEqual(wantedBy(world, framework), [4, 5]);
+});
+
+test('a gang with an invalid task is not offered again', () => {
+  const world = new World();
+  for (let count = 0; count < 2; count++) world.agent('cpus:1;mem:64');
+  const demand = [{ resources: { cpus: 1, mem: 64 }, count: 2, gang: true }];
+  const framework = world.framework({}, { demand: { '*': demand } });
+  world.advance(1000);
+  const offers = framework.offers();
+  framework.accept(offers, [launchOf(offers.map((offer, at) => task(['a', 'b/c'][at]!, offer, 'cpus:1;mem:64')))]);
+  assert.deepEqual(
+    framework.statuses().map(({ state }) => state),
+    ['TASK_ERROR', 'TASK_ERROR'],
+  );
+
+  world.advance(60_000);
+  assert.deepEqual(framework.offers(), []);
 });
 
 for (const isRestated of [false, true]) {

@@ -3,7 +3,7 @@ import { applyConversions, applyOperation, type Conversion, type Operation } fro
 import type { Resources } from '../../src/resources/resources.js';
 import { checkHeld, knownAgent, knownFramework, refuse } from './checks.js';
 import { heldBackBy, offeredOn, refresh } from './gangs.js';
-import { wantAgain } from './offered.js';
+import { isUncountable, wantAgain } from './offered.js';
 import { refusalMs } from './refusal.js';
 import type { OracleState } from './state.js';
 import type { Filters } from './types.js';
@@ -60,9 +60,14 @@ export function recoverResources(
 ): void {
   const framework = state.frameworks.get(frameworkId);
   const agent = state.agents.get(agentId);
-  if (framework === undefined || resources.isEmpty) return;
-  if (agent !== undefined) checkHeld(offeredOn(state, agent, framework, role), resources);
+  if (framework === undefined) return;
   const demand = framework.demands.get(role);
+  const held = agent && offeredOn(state, agent, framework, role);
+  if (isUnused && demand !== undefined && held !== undefined && isUncountable(demand, agentId, resources, held)) {
+    refuse('INVALID_ARGUMENT', 'resources', resources.toString(), 'are the rest of an offer for several sizes');
+  }
+  if (resources.isEmpty) return;
+  if (held !== undefined) checkHeld(held, resources);
   const heldBack = heldBackBy(state, framework, role);
   const tasks = isUnused && demand !== undefined ? wantAgain(demand, agentId, agent, resources, heldBack) : [];
   if (tasks.some((count) => count > 0)) {

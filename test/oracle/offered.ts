@@ -1,17 +1,12 @@
-/** The offers of a stated demand, for a caller that reports no launches: returns, and inferred launches. */
-import type { Resources } from '../../src/resources/resources.js';
-import { type Agent, isForTasks, type OracleDemand, type OracleRequest, take } from './demand.js';
-import { countMilli } from './chop.js';
+/** The offers of a stated demand, for a caller that reports no launches. */
+import { isDeepStrictEqual } from 'node:util';
+import { Resources } from '../../src/resources/resources.js';
+import { type Agent, type OracleDemand, type OracleRequest, take } from './demand.js';
 
 interface Offered {
   readonly agentId: string;
   resources: Resources;
   tasks: number[];
-  isInferred: boolean;
-  /** Whether something came back of it, or of a later offer. */
-  isAnswered: boolean;
-  isRestDue: boolean;
-  hasRest: boolean;
 }
 
 const OFFERS = new WeakMap<OracleDemand, Offered[]>();
@@ -21,14 +16,8 @@ function offersOf(demand: OracleDemand): Offered[] {
   return OFFERS.get(demand)!;
 }
 
-function needsInference(demand: OracleDemand, tasks: readonly number[]): boolean {
-  return demand.length > 1 && demand.every(({ gang }, i) => !gang || tasks[i] === 0);
-}
-
 export function noteOffer(demand: OracleDemand, agentId: string, resources: Resources, tasks: number[]): void {
-  const isInferred = !needsInference(demand, tasks);
-  const flags = { isInferred, isAnswered: false, isRestDue: false, hasRest: false };
-  offersOf(demand).push({ agentId, resources, tasks: [...tasks], ...flags });
+  offersOf(demand).push({ agentId, resources, tasks: [...tasks] });
 }
 
 /** Adds a grant to the latest offer of the agent. */
@@ -59,71 +48,44 @@ export function wantAgain(
   const offers = offersOf(demand);
   const containing = offers.filter((one) => one.agentId === agentId && one.resources.contains(resources));
   const whole = containing.findLast((one) => one.resources.equals(resources));
-  const offer = whole ?? containing.find(({ isRestDue }) => isRestDue) ?? containing.at(-1);
   const offered = (request: OracleRequest): number => {
     return request.count - request.wanted + request.surplus - heldBack(request);
   };
-  const tasks = whole?.tasks ?? take(demand, agent, resources, offered).tasks;
+
+  let tasks: number[];
+  if (whole !== undefined) tasks = offers.splice(offers.indexOf(whole), 1)[0]!.tasks;
+  else if (containing.length > 0 && hasOneSize(demand)) tasks = takeRest(demand, containing, resources);
+  else tasks = take(demand, agent, resources, offered).tasks;
   addWanted(demand, tasks, heldBack);
-  if (offer === undefined) return tasks;
-
-  for (const earlier of offers.slice(0, offers.indexOf(offer) + 1)) earlier.isAnswered = true;
-  if (offer.isInferred) {
-    for (const later of offers.slice(offers.indexOf(offer) + 1)) {
-      if (needsInference(demand, later.tasks)) later.isInferred = false;
-    }
-  }
-  if (offer === whole) {
-    offers.splice(offers.indexOf(offer), 1);
-    return tasks;
-  }
-
-  offer.resources = offer.resources.minus(resources);
-  offer.tasks = offer.tasks.map((count, i) => count - tasks[i]!);
-  offer.isRestDue = false;
-  offer.hasRest = true;
-  if (needsInference(demand, offer.tasks)) offer.isInferred = false;
   return tasks;
 }
 
-/** Before a run: plays a framework that launches in the order of its requests. Returns whether a count has changed. */
-export function inferLaunches(demand: OracleDemand, agents: ReadonlyMap<string, Agent>, heldBack: HeldBack): boolean {
-  const offers = offersOf(demand).filter(({ isInferred }) => !isInferred);
-  const all = demand.map(({ wanted, surplus, gang }, i) => {
-    return gang ? 0 : offers.reduce((sum, { tasks }) => sum + tasks[i]!, wanted - surplus);
-  });
+function hasOneSize(demand: OracleDemand): boolean {
+  return demand.every(({ resources }) => isDeepStrictEqual(resources, demand[0]!.resources));
+}
 
-  let waiting = all;
-  const usedUp = new Map<Offered, number[]>();
-  const launch = (offer: Offered, mayLeaveRest: boolean): void => {
-    const { tasks, needed } = take(demand, agents.get(offer.agentId), offer.resources, (_, i) => waiting[i]!);
-    const offered = offer.resources.lots.filter(isForTasks).reduce((sum, lot) => sum + countMilli(lot), 0);
-    const isUsedUp = offered === [...needed.values()].reduce((sum, amount) => sum + amount, 0);
-    if (isUsedUp) usedUp.set(offer, tasks);
-    if (isUsedUp || mayLeaveRest) waiting = waiting.map((count, i) => count - tasks[i]!);
-  };
-  for (const offer of offers) launch(offer, true);
+/** Takes a rest from the smallest offer, and with it the tasks that were not launched, first request first. */
+function takeRest(demand: OracleDemand, offers: readonly Offered[], rest: Resources): number[] {
+  const offer = offers.reduce((least, one) => (least.resources.contains(one.resources) ? one : least));
+  const roomIn = (resources: Resources): number => take([demand[0]!], undefined, resources, () => Infinity).tasks[0]!;
+  const launches = roomIn(offer.resources) - roomIn(rest);
 
-  // The framework has answered in another order. One round for each offer is enough.
-  if (offers.some((offer) => offer.isAnswered && !usedUp.has(offer))) {
-    waiting = all;
-    usedUp.clear();
-    for (const group of [offers.filter(({ hasRest }) => hasRest), offers]) {
-      for (const offer of group.flatMap(() => group)) if (!usedUp.has(offer)) launch(offer, false);
-    }
+  const tasks = demand.map(() => 0);
+  while (offer.tasks.reduce((sum, count) => sum + count) > launches) {
+    const first = offer.tasks.findIndex((count) => count > 0);
+    offer.tasks[first]!--;
+    tasks[first]!++;
   }
+  offer.resources = offer.resources.minus(rest);
+  return tasks;
+}
 
-  const launches = offers.map((offer) => usedUp.get(offer) ?? offer.tasks);
-  for (const offer of offers) offer.isRestDue = !usedUp.has(offer) && !offer.isAnswered;
+/** Whether a return leaves open which tasks were launched. `held` is all that the client holds on the agent. */
+export function isUncountable(demand: OracleDemand, agentId: string, returned: Resources, held: Resources): boolean {
+  const offers = offersOf(demand).flatMap((offer) => (offer.agentId === agentId ? [offer.resources] : []));
+  if (offers.length === 0 || hasOneSize(demand)) return false;
 
-  const changes = demand.map(() => 0);
-  const isAnyRestDue = offers.some(({ isRestDue }) => isRestDue);
-  for (const [at, offer] of offers.entries()) {
-    if (isAnyRestDue && !offer.isAnswered) continue;
-    offer.tasks.forEach((count, i) => (changes[i]! += count - launches[at]![i]!));
-    offer.tasks = launches[at]!;
-    offer.isInferred = true;
-  }
-  addWanted(demand, changes, heldBack);
-  return changes.some((change) => change !== 0);
+  const all = offers.reduce((sum, offer) => sum.plus(offer), Resources.EMPTY);
+  if ([...offers, all].some((whole) => whole.equals(returned)) || held.isEmpty) return false;
+  return all.contains(returned) && held.contains(returned) && (returned.isEmpty || !held.contains(all.plus(returned)));
 }

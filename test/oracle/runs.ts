@@ -1,16 +1,13 @@
 /** When allocation runs take place: triggered by events and by the batch timer, but not during a pause. */
-import { compareUtf8 } from '../../src/base/utf8.js';
 import { checkQuota, refuse } from './checks.js';
 import { allocationCycle } from './cycle.js';
-import { complete, heldBackBy, makeDue, refresh, returnPieces, start } from './gangs.js';
+import { complete, makeDue, returnPieces, start } from './gangs.js';
 import { inverseOffers } from './inverse-offers.js';
-import { inferLaunches } from './offered.js';
 import type { OracleState } from './state.js';
 import type { Quota, RunResult } from './types.js';
 
 /** The triggered run, then all due timers, including the batch, by deadline and creation. */
 export function runDue(state: OracleState, sent: RunResult): void {
-  inferAll(state);
   if (state.runPending) {
     const some = state.candidates.size < state.agents.size;
     if (!state.paused) state.note(some ? 'event run over some agents' : 'event run');
@@ -21,20 +18,9 @@ export function runDue(state: OracleState, sent: RunResult): void {
 
 /** An early batch with all due timers. It includes the triggered run. */
 export function runAll(state: OracleState): void {
-  inferAll(state);
   state.runPending = false;
   state.timers.makeDue('batch');
   state.timers.fireDue();
-}
-
-function inferAll(state: OracleState): void {
-  for (const id of [...state.frameworks.keys()].sort(compareUtf8)) {
-    const framework = state.frameworks.get(id)!;
-    for (const role of [...framework.demands.keys()].sort(compareUtf8)) {
-      const heldBack = heldBackBy(state, framework, role);
-      if (inferLaunches(framework.demands.get(role)!, state.agents, heldBack)) refresh(state, framework, role);
-    }
-  }
 }
 
 /** The batch. The next one follows after an interval. */

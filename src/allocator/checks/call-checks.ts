@@ -7,7 +7,7 @@ import type { Resources } from '../../resources/resources.js';
 import { scalarsOf } from '../agents/totals.js';
 import { checkAgentOptions } from './agent-checks.js';
 import { checkFramework } from '../roles/frameworks.js';
-import { checkFrameworkUpdate, checkQuotas as checkQuotaShapes } from './input-checks.js';
+import { checkFrameworkUpdate, quotasOf } from './input-checks.js';
 import type { AgentUpdate, FrameworkUpdate } from '../model.js';
 import { checkQuotas } from '../roles/quota.js';
 import { ensureKindsOf } from '../program/rebuild.js';
@@ -41,7 +41,6 @@ export class CallChecks {
 
   /** Checks the arguments of `updateQuotas` as if `force` were set. Throws INVALID_QUOTA, LIMIT_EXCEEDED. */
   quotas(quotas: ReadonlyMap<string, Quota>): void {
-    checkQuotaShapes(quotas);
-    checkQuotas(this.settledState(), quotas);
+    checkQuotas(this.settledState(), quotasOf(quotas));
   }
 }

@@ -6,6 +6,8 @@ import { invalid, MeteError } from '../../base/errors.js';
 import { MAX_MILLI } from '../../resources/amount.js';
 import type { Resources } from '../../resources/resources.js';
 import { validateRole } from '../../resources/role-name.js';
+import type { Quota } from '../roles/role-tree.js';
+import { quotaFrom } from './amounts.js';
 import { checkId, checkResources, checkTime } from './basic-checks.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -248,11 +250,15 @@ export function listOfHostnames(hostnames: unknown): string[] | null {
   return list as string[];
 }
 
-/** Checks a quota; every error is INVALID_QUOTA. */
-export function checkQuotaShape(role: string, quota: unknown): void {
+/** Checks the shape of a quota, and converts its amounts. Every error is INVALID_QUOTA. */
+export function quotaOf(role: string, given: unknown): Quota {
   validateRole(role);
   try {
+    checkObject('', given);
+    const guarantees = quotaFrom('guarantees', given['guarantees']);
+    const quota = { guarantees, limits: quotaFrom('limits', given['limits']) };
     checkFields('', quota, { guarantees: checkAmounts, limits: checkAmounts }, ['guarantees', 'limits']);
+    return quota as Quota;
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     const { field, value, reason, hint } = error;
@@ -260,9 +266,9 @@ export function checkQuotaShape(role: string, quota: unknown): void {
   }
 }
 
-export function checkQuotas(quotas: unknown): void {
-  if (!(quotas instanceof Map)) throw invalid('quotas', quotas, 'it is not a map', 'give a map from roles to quotas');
-  for (const [role, quota] of quotas as Map<string, unknown>) checkQuotaShape(role, quota);
+export function quotasOf(given: unknown): Map<string, Quota> {
+  if (!(given instanceof Map)) throw invalid('quotas', given, 'it is not a map', 'give a map from roles to quotas');
+  return new Map([...(given as Map<string, unknown>)].map(([role, quota]) => [role, quotaOf(role, quota)]));
 }
 
 export function checkForce(options: unknown): void {

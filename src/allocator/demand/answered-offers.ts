@@ -1,14 +1,15 @@
 /** Corrects the wanted tasks of a client when it answers or returns an offer (docs/internals/allocator/demand.md). */
-import type { Resources } from '../../resources/resources.js';
+import { invalid } from '../../base/errors.js';
+import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import type { Client, PlannedOffer, RequestRecord } from '../model.js';
+import type { Client, PlannedOffer, RequestRecord, ReturnedOffer } from '../model.js';
+import { holds } from '../offers/holdings.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 import { noteAmbiguous, overcounted, updateSpares } from './alike-requests.js';
 import { countTasks, isPlanned, setDeclined } from './demand.js';
 import { changeWanted, mostWanted } from './demand-changes.js';
-import { inferLater, noteReturn } from './inferred-launches.js';
 import { offeredTasksOf } from './new-offers.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 
@@ -58,8 +59,6 @@ export function countAnswer(state: AllocatorState, client: Client, answer: Answe
 function countLaunches(state: AllocatorState, client: Client, { agentId, offers, launches, rests }: Answer): boolean {
   const offered = offeredTasksOf(state, client);
   offered.isReported = true;
-  offered.refutedSerial = Infinity;
-  offered.takeUninferred();
 
   const cuts: number[][] = [];
   for (const offer of offers) {
@@ -81,13 +80,37 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   launched.forEach((count, index) => (offered.launched[index]! += count));
   const changes = cut.map((count, index) => count - launched[index]!);
 
-  const hasRoom = (index: number): boolean => rests.some(({ resources }) => offered.sizes.fits(index, resources));
+  const hasRoom = (index: number): boolean => rests.some(({ resources }) => offered.sizes.roomIn(index, resources) > 0);
   const declined = positiveIn(changes).filter(hasRoom);
   if (declined.length > 0) noteDeclined(state, client);
 
   updateSpares(offered, agent, declined, changes);
   changeWanted(state, client, changes);
   return true;
+}
+
+/**
+ * Counts a launch that was refused as invalid, since its framework gives the task up. A launch of no stated size counts
+ * if the open offers on its agent were cut for only one size. REQUIRES: the answer to its offers is not counted yet.
+ */
+export function countFailedLaunch(state: AllocatorState, client: Client, agentId: string, launch: Launch): void {
+  if (client.demand === null || state.scheduler.queues.byClient.has(client)) return;
+
+  const offered = offeredTasksOf(state, client);
+  const cuts = offered.on(agentId).map(({ tasks }) => tasks);
+  const cut = offered.demand.map((_, index) => sumAt(cuts, index));
+  let failed = tasksOfLaunches(offered, state.agents.get(agentId), [launch], cut);
+  if (failed === null) {
+    const requests = positiveIn(cut);
+    if (!offered.sizes.areEqual(requests)) return;
+
+    const request = requests.find((index) => offered.launched[index]! < offered.demand[index]!.count);
+    failed = cut.map((_, index) => (index === request ? 1 : 0));
+  }
+
+  failed.forEach((count, index) => (offered.launched[index]! += count));
+  const changes = failed.map((count) => -count);
+  changeWanted(state, client, changes);
 }
 
 function sumAt(lists: readonly number[][], index: number): number {
@@ -143,19 +166,13 @@ function tasksOfLaunches(
 }
 
 /**
- * Handles resources that came back unused, without launches. A whole offer gives back the tasks that it counts for, and
- * a part those that fit into it. The agent may have been removed.
+ * Handles resources that came back unused, without a report of launches. A whole offer gives back the tasks that it
+ * counts for. The agent may have been removed.
  */
 export function countReturn(state: AllocatorState, client: Client, agentId: string, part: OfferPart): void {
   const { offered } = client;
   const whole = findWhole(client, agentId, part);
-  if (offered === null || (whole === undefined && state.reportsLaunches)) {
-    return void wantAgain(state, client, agentId, part);
-  }
-
-  const counted = whole ?? findContaining(client, agentId, part);
-  if (counted !== undefined) noteReturn(state, client, counted);
-  if (whole !== undefined) {
+  if (offered !== null && whole !== undefined) {
     offered.remove(whole);
     const changes = [...whole.tasks];
     const declined = positiveIn(changes);
@@ -165,15 +182,61 @@ export function countReturn(state: AllocatorState, client: Client, agentId: stri
     return;
   }
 
-  const returned = wantAgain(state, client, agentId, part);
-  if (counted === undefined) return;
+  const isCountable = !state.reportsLaunches && offered !== null && isOfOneSize(offered, part);
+  const offer = isCountable ? findContaining(client, agentId, part) : undefined;
+  if (offer === undefined) wantAgain(state, client, agentId, part);
+  else countRest(state, client, offer, part.resources);
+}
 
-  counted.value = { resources: counted.value.resources.minus(part.resources) };
-  counted.tasks = counted.tasks.map((count, index) => count - returned[index]!);
-  counted.isRestDue = false;
-  counted.hasRest = true;
+/** Whether the size of the tasks on an offer is known: the demand has only one, or the part names its request. */
+function isOfOneSize(offered: OfferedTasks<RequestRecord>, { planned }: OfferPart): boolean {
+  return planned !== undefined || !offered.hasSeveralSizes;
+}
+
+/** Counts as many launches as the offer has lost room for. REQUIRES: `isOfOneSize`. */
+function countRest(state: AllocatorState, client: Client, offer: CountedOffer, rest: Resources): void {
+  const offered = client.offered!;
+  const [request = 0] = positiveIn(offer.tasks);
+  const launches = offered.sizes.roomIn(request, offer.value.resources) - offered.sizes.roomIn(request, rest);
+  let unused = offer.tasks.reduce((sum, count) => sum + count, -launches);
+  const returned = offer.tasks.map((count) => {
+    const tasks = Math.max(0, Math.min(count, unused));
+    unused -= tasks;
+    return tasks;
+  });
+
+  // The offer stays, because more of it may come back.
+  offer.value = { resources: offer.value.resources.minus(rest) };
+  offer.tasks = offer.tasks.map((count, index) => count - returned[index]!);
   offered.isReported = false;
-  inferLater(state, client, counted);
+  if (changeWanted(state, client, returned)) noteDeclined(state, client);
+}
+
+/**
+ * Throws if a part of an offer comes back, and the demand has several sizes. The kept resources could then be those of
+ * different tasks, and a wrong count would leave a task without offers.
+ */
+export function checkCountable(state: AllocatorState, returned: ReturnedOffer): void {
+  const { frameworkId, agentId, role, resources } = returned;
+  const client = state.frameworks.get(frameworkId)?.clients.get(role);
+  if (state.reportsLaunches || client?.offered == null || isOfOneSize(client.offered, returned)) return;
+
+  const offers = client.offered.on(agentId);
+  const agent = state.agents.get(agentId);
+  if (offers.length === 0 || agent === undefined || findWhole(client, agentId, returned) !== undefined) return;
+
+  const offered = offers.reduce((sum, { value }) => sum.plus(value.resources), Resources.EMPTY);
+  const isPart = offered.contains(resources) && !offered.equals(resources) && holds(agent, client, resources);
+  // Offers from before the demand are not recorded, and such an offer may be coming back whole.
+  const mayBeOlder = !resources.isEmpty && holds(agent, client, offered.plus(resources));
+  if (!isPart || mayBeOlder) return;
+
+  throw invalid(
+    'resources',
+    resources.toString(),
+    `they are the rest of an offer, and the demand of ${frameworkId} in role ${role} has tasks of several sizes`,
+    'report the launched tasks with answerOffer(offer, tasks) or answerRows',
+  );
 }
 
 /** Whether a part may belong to an offer on its agent. A caller with only planned requests need not pass `planned`. */
@@ -188,28 +251,30 @@ function findWhole(client: Client, agentId: string, part: OfferPart): CountedOff
     .findLast((offer) => mayBelong(client, part, offer) && offer.value.resources.equals(part.resources));
 }
 
-/** Of the offers that contain the part: the oldest whose rest is due, or else the newest. */
+/** The smallest offer that contains the part, so that the larger ones remain for their own rests. */
 function findContaining(client: Client, agentId: string, part: OfferPart): CountedOffer | undefined {
-  const offers = client.offered?.on(agentId) ?? [];
-  const contains = (offer: CountedOffer): boolean =>
-    mayBelong(client, part, offer) && offer.value.resources.contains(part.resources);
-
-  return offers.find((offer) => offer.isRestDue && contains(offer)) ?? offers.findLast(contains);
+  let found: CountedOffer | undefined;
+  for (const offer of client.offered!.on(agentId)) {
+    const { resources } = offer.value;
+    if (!mayBelong(client, part, offer) || !resources.contains(part.resources)) continue;
+    if (found?.value.resources.contains(resources) !== false) found = offer;
+  }
+  return found;
 }
 
 /**
- * Counts the tasks that fit into a part of an offer as wanted again, and returns them by request. A planned offer
- * affects only the request that it was made for.
+ * Counts the tasks that fit into a part of an offer as wanted again. A planned offer affects only
+ * the request that it was made for.
  */
-function wantAgain(state: AllocatorState, client: Client, agentId: string, part: OfferPart): number[] {
+function wantAgain(state: AllocatorState, client: Client, agentId: string, part: OfferPart): void {
   const { demand } = client;
   const { resources, planned } = part;
-  if (demand === null) return [];
+  if (demand === null) return;
 
   const queued = planned && state.scheduler.queues.byClient.get(client)?.bySerial.get(planned.serial);
   if (queued !== undefined) {
     countOffer(state, queued, agentId, -countTasks(queued, amountsFor(resources), queued.offered.get(agentId) ?? 0));
-    return [];
+    return;
   }
 
   const offered = offeredTasksOf(state, client);
@@ -218,7 +283,6 @@ function wantAgain(state: AllocatorState, client: Client, agentId: string, part:
     return isAny || identity?.serial === planned?.serial ? mostWanted(client, index) - offered.balanceOf(index) : 0;
   });
   if (changeWanted(state, client, tasks)) noteDeclined(state, client);
-  return tasks;
 }
 
 function noteDeclined(state: AllocatorState, client: Client): void {

@@ -1,6 +1,7 @@
 /** Checks of stated demand. An error names the request, its field and the fix, before anything changes. */
 import { invalid, MeteError } from '../../base/errors.js';
-import { quantitiesFromRecord } from '../../resources/quantities.js';
+import type { Quantities } from '../../resources/quantities.js';
+import { sizeFrom } from '../checks/amounts.js';
 import { checkId } from '../checks/basic-checks.js';
 import { checkFlag, checkList, checkObject } from '../checks/input-checks.js';
 import type { DemandRequest, RequestRecord } from '../model.js';
@@ -64,7 +65,7 @@ export function checkRequest(field: string, value: unknown, compile: CompileCons
     throw invalid(`${field}.${unknown}`, value[unknown], 'no such field is known', `give ${FIELDS.join(', ')}`);
   }
   const { resources: given, count, agentId, gang, near, priority, durationMs, id } = value as unknown as DemandRequest;
-  const resources = isRecord(given) ? quantitiesFromRecord(given, `${field}.resources`) : given;
+  const resources = sizeFrom(`${field}.resources`, given);
   checkResources(`${field}.resources`, resources);
   if (!Number.isInteger(count) || count < 1 || count > MAX_TASKS) {
     throw invalid(`${field}.count`, count, 'it is not a number of tasks', `give an integer from 1 to ${MAX_TASKS}`);
@@ -91,16 +92,12 @@ export function checkRequest(field: string, value: unknown, compile: CompileCons
   };
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, number>> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
-}
-
 function exclusionOf(byConstraints: RequestRecord['excludes'], agentId: string | undefined): RequestRecord['excludes'] {
   if (agentId === undefined) return byConstraints;
   return (agent) => agent.id !== agentId || byConstraints?.(agent) === true;
 }
 
-function checkResources(field: string, resources: unknown): void {
+function checkResources(field: string, resources: unknown): asserts resources is Quantities {
   if (!(resources instanceof Map)) {
     const hint = 'write { cpus: 1 }';
     throw invalid(field, resources, 'it is not a map from resource names to thousandths', hint);

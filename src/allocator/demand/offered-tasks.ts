@@ -18,12 +18,6 @@ export interface CountedOffer {
   value: Value;
   /** The tasks that it counts for, by request. */
   tasks: number[];
-  /** Whether a framework that launches in the order of its requests has yet to return a rest of it. */
-  isRestDue: boolean;
-  /** Whether a part of it has come back. */
-  hasRest: boolean;
-  /** Whether its launches are neither reported nor inferred yet (inferred-launches.ts). */
-  isUninferred: boolean;
 }
 
 /** Whether a launch could be of this request or of another, and whether its tasks were declined since. */
@@ -48,19 +42,13 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
   readonly doubts: Doubt[];
   /** By request: tasks that are offered beyond its count, because its launches may have been those of another. */
   readonly spare: number[];
-  /** The serial number of the latest offer of which something came back. */
-  answeredSerial = -1;
-  /** The serial number of the oldest offer that came back after its launches were inferred. */
-  refutedSerial = Infinity;
   private nextSerial = 0;
   private readonly byAgent = new Map<string, CountedOffer[]>();
   /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
   private recent: CountedOffer[] = [];
-  /** The offers with `isUninferred`, and those that were removed with it. A list is cheaper than a set. */
-  private uninferred: CountedOffer[] = [];
   private knownSizes: TaskSizes<Request> | null = null;
 
-  /** `isReported`: the caller reports the launches on each offer, so that none need to be inferred. */
+  /** `isReported`: the caller reports the launches on each offer, so that no used offer stays here. */
   constructor(
     readonly demand: readonly Request[],
     private readonly totalOf: (agentId: string) => Resources,
@@ -72,11 +60,8 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     this.spare = demand.map(() => 0);
   }
 
-  add(agentId: string, value: Value, tasks: number[], planned?: number): CountedOffer {
-    const serial = this.nextSerial++;
-    const offer = { serial, agentId, planned, value, tasks, isRestDue: false, hasRest: false, isUninferred: false };
-    this.recent.push(offer);
-    return offer;
+  add(agentId: string, value: Value, tasks: number[], planned?: number): void {
+    this.recent.push({ serial: this.nextSerial++, agentId, planned, value, tasks });
   }
 
   /** The offers on an agent, oldest first. */
@@ -96,27 +81,15 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     const offers = this.byAgent.get(offer.agentId)!;
     if (offers.length === 1) this.byAgent.delete(offer.agentId);
     else offers.splice(offers.lastIndexOf(offer), 1);
-    offer.isUninferred = false;
-  }
-
-  markUninferred(offer: CountedOffer): void {
-    if (!offer.isUninferred) this.uninferred.push(offer);
-    offer.isUninferred = true;
-  }
-
-  /** Returns the offers that are marked as uninferred, oldest first, and clears their marks. */
-  takeUninferred(): readonly CountedOffer[] {
-    if (this.uninferred.length === 0) return NO_OFFERS;
-
-    const offers = this.uninferred.filter(({ isUninferred }) => isUninferred).sort(bySerial);
-    for (const offer of offers) offer.isUninferred = false;
-    this.uninferred = [];
-    return offers;
   }
 
   /** The wanted tasks of a request, less its surplus. */
   balanceOf(index: number): number {
     return this.demand[index]!.wanted - this.surplus[index]!;
+  }
+
+  get hasSeveralSizes(): boolean {
+    return this.demand.length > 1 && this.sizes.alike(0).length < this.demand.length;
   }
 
   get sizes(): TaskSizes<Request> {
@@ -145,7 +118,7 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     const kept = [...offers].reverse().filter((offer) => {
       const fits = room.contains(offer.value.resources);
       if (fits) room = room.minus(offer.value.resources);
-      return fits || offer.isUninferred;
+      return fits;
     });
     this.byAgent.set(agentId, kept.reverse());
   }

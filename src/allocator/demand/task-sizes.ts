@@ -56,20 +56,14 @@ export class TaskSizes<Request extends SizedRequest> {
 
       taken[index] = tasks;
       this.subtract(index, tasks);
-      if (this.isUsedUp) break;
     }
     return taken;
   }
 
-  /** Whether the latest `take` has left nothing. */
-  get isUsedUp(): boolean {
-    return this.left.every((amount) => amount === 0);
-  }
-
-  /** Whether a task of a request fits into these resources. */
-  fits(index: number, resources: Resources): boolean {
+  /** How many tasks of a request fit into these resources. */
+  roomIn(index: number, resources: Resources): number {
     this.load(resources);
-    return this.fitting(index, 1) > 0;
+    return this.fitting(index, Infinity);
   }
 
   /** The indices of the requests whose tasks have exactly the amounts of these resources. */
@@ -83,6 +77,12 @@ export class TaskSizes<Request extends SizedRequest> {
     this.clear();
     this.subtract(index, -1);
     return this.sizedAsLeft();
+  }
+
+  /** Whether all these requests have the same size. */
+  areEqual(indices: readonly number[]): boolean {
+    const alike = indices.length === 0 ? [] : this.alike(indices[0]!);
+    return indices.every((index) => alike.includes(index));
   }
 
   private sizedAsLeft(): number[] {

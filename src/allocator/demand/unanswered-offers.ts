@@ -2,7 +2,6 @@
  * Offers that a framework has not answered when it states a new demand. It may not have seen them, so it still counts
  * their tasks as waiting, and they must not be offered twice.
  */
-import { inferLater } from './inferred-launches.js';
 import { type OfferedResources, offeredTasksOf } from './new-offers.js';
 import { TaskSizes } from './task-sizes.js';
 import type { Client, RequestRecord } from '../model.js';
@@ -46,6 +45,6 @@ export function noteUnanswered(
 ): void {
   cuts.forEach((tasks, at) => {
     const { agentId, resources, planned } = offers[at]!;
-    inferLater(state, client, offeredTasksOf(state, client).add(agentId, { resources }, tasks, planned?.serial));
+    offeredTasksOf(state, client).add(agentId, { resources }, tasks, planned?.serial);
   });
 }

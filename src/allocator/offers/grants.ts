@@ -1,7 +1,6 @@
 /** Turns the grants of a cycle into rows of offers; the engine has booked them already. */
 import { countOffered, sendDemand, setDeclined } from '../demand/demand.js';
 import { keepPiece, refreshGang } from '../demand/gangs.js';
-import { inferLater } from '../demand/inferred-launches.js';
 import { offeredTasksOf } from '../demand/new-offers.js';
 import { priorityOf } from '../demand/priorities.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
@@ -95,7 +94,7 @@ function noteCut(
   isMerged: boolean,
 ): void {
   const offered = offeredTasksOf(state, client);
-  if (!isMerged) return inferLater(state, client, offered.add(agentId, value, tasks));
+  if (!isMerged) return offered.add(agentId, value, tasks);
 
   const offer = offered.on(agentId).at(-1)!;
   offer.value = value;

@@ -4,6 +4,7 @@ import { Resources } from '../../resources/resources.js';
 import { checkId, checkResources, isList } from '../checks/checks.js';
 import { checkObject, checkText } from '../checks/input-checks.js';
 import { taskAt } from '../checks/task-columns.js';
+import { checkCountable } from '../demand/answered-offers.js';
 import type { EndedTasks, Filters, ReturnedOffer } from '../model.js';
 import { notHeld } from './holdings.js';
 import { checkRow, type OfferColumns, type Rows } from './offer-rows.js';
@@ -22,6 +23,7 @@ export function recoverResources(
   isUnused: boolean,
 ): void {
   returns.begin(filters);
+  if (isUnused) checkCountable(returns.state, returned);
   if (!returns.add(0, returned, isUnused) || returns.finish() !== null) throw notHeld(returned);
 }
 
@@ -36,8 +38,12 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
       const { frameworkId, agentId, role, resources, planned } = offer;
       const row = planned === undefined ? returns.openRows.find(frameworkId, agentId, role, resources) : -1;
-      if (row >= 0) returns.addOpen(at, row, resources);
-      else if (!returns.add(at, offer, true)) throw notHeld(offer);
+      if (row >= 0) {
+        returns.addOpen(at, row, resources);
+        continue;
+      }
+      checkCountable(returns.state, offer);
+      if (!returns.add(at, offer, true)) throw notHeld(offer);
     }
   };
   runBatch(returns, filters, addAll, ({ position }) => notHeld(offers[position]!));
@@ -137,13 +143,13 @@ export function addRow(returns: Returns, offers: OfferColumns, row: number): boo
 }
 
 /** A fast test for a valid offer, so that `checkOffer`, which builds field names, rarely has to run. */
-function isOffer(offer: Partial<ReturnedOffer> | null | undefined): boolean {
+export function isOffer(offer: Partial<ReturnedOffer> | null | undefined): boolean {
   const { frameworkId, agentId, role, resources, planned } = offer ?? {};
   const hasIds = typeof frameworkId === 'string' && frameworkId !== '' && typeof agentId === 'string' && agentId !== '';
   return hasIds && typeof role === 'string' && resources instanceof Resources && planned === undefined;
 }
 
-function checkOffer(field: string, offer: unknown): void {
+export function checkOffer(field: string, offer: unknown): void {
   checkObject(field, offer);
   const { frameworkId, agentId, role, resources, planned } = offer as unknown as ReturnedOffer;
   checkId(`${field}.frameworkId`, frameworkId);

@@ -64,8 +64,15 @@ export class Returns {
     this.openRows = new OpenRows(state);
   }
 
-  /** Accepts a return for a later release, if it cannot fail. */
-  defer(frameworkId: string, agentId: string, role: string, resources: Resources, filters: Filters | null): boolean {
+  /** Accepts a return for a later release, if it cannot fail. The framework keeps `used`, which must be a part of it. */
+  defer(
+    frameworkId: string,
+    agentId: string,
+    role: string,
+    resources: Resources,
+    filters: Filters | null,
+    used = Resources.EMPTY,
+  ): boolean {
     const row = this.openRows.find(frameworkId, agentId, role, resources);
     if (row < 0) return false;
 
@@ -74,6 +81,7 @@ export class Returns {
     this.isDeferred = true;
 
     this.addOpen(0, row, resources);
+    if (used !== Resources.EMPTY) this.addUse(this.count - 1, this.stage(used));
     this.state.ledger.noteChange(this.openRows.offers.agents[row]!);
     return true;
   }

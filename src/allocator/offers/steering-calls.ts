@@ -5,7 +5,7 @@
 import { defined } from '../../base/defined.js';
 import type { Resources } from '../../resources/resources.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
-import { type Answer, countAnswer } from '../demand/answered-offers.js';
+import { type Answer, countAnswer, countFailedLaunch, type Launch } from '../demand/answered-offers.js';
 import { AgentSet } from '../engine/agent-set.js';
 import type { Verdict } from '../engine/explaining-visit.js';
 import { type Asked, explainingEngine, nameVerdicts } from '../explain/explain.js';
@@ -131,6 +131,13 @@ export class SteeringCalls {
 
     const client = frameworkOf(state, frameworkId).clients.get(role);
     if (client !== undefined) countAnswer(state, client, answer);
+  }
+
+  /** Counts a launch that gets TASK_ERROR against stated demand. Call it before `answer`. */
+  failLaunch(frameworkId: string, role: string, agentId: string, launch: Launch): void {
+    const state = this.settledState();
+    const client = frameworkOf(state, frameworkId).clients.get(role);
+    if (client !== undefined) countFailedLaunch(state, client, agentId, launch);
   }
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */

@@ -1,7 +1,6 @@
 /** Takes the offered and launched tasks of a stated demand into snapshots, and restores them. */
 import { invalid } from '../../base/errors.js';
 import { parseResourcesJson } from '../../resources/parse-json.js';
-import { isUninferred } from '../demand/inferred-launches.js';
 import { offeredTasksOf } from '../demand/new-offers.js';
 import type { OfferedTasks } from '../demand/offered-tasks.js';
 import type { Client, RequestRecord } from '../model.js';
@@ -9,20 +8,15 @@ import type { AllocatorState } from '../state.js';
 import type { OfferedSnapshot } from './snapshot-format.js';
 
 export function takeOffered(offered: OfferedTasks<RequestRecord>): OfferedSnapshot {
-  const { launched, surplus, doubts, spare, isReported, answeredSerial } = offered;
-  const all = offered.all();
-  const offers = all.map((offer) => ({
+  const { launched, surplus, doubts, spare, isReported } = offered;
+  const offers = offered.all().map((offer) => ({
     agentId: offer.agentId,
     resources: offer.value.resources.toJSON(),
     tasks: [...offer.tasks],
     planned: offer.planned ?? null,
-    isUninferred: isUninferred(offered, offer),
-    isRestDue: offer.isRestDue,
-    hasRest: offer.hasRest,
   }));
-  const answered = all.filter(({ serial }) => serial <= answeredSerial).length;
   const counts = { launched: [...launched], surplus: [...surplus], doubts: [...doubts], spare: [...spare] };
-  return { ...counts, isReported, answered, offers };
+  return { ...counts, isReported, offers };
 }
 
 /** REQUIRES: the client's demand is restored. */
@@ -41,14 +35,8 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
   offered.doubts.splice(0, Infinity, ...from.doubts);
   offered.spare.splice(0, Infinity, ...from.spare);
   offered.isReported = from.isReported;
-  offered.answeredSerial = from.answered - 1;
 
-  for (const saved of from.offers) {
-    const { agentId, resources, tasks, planned, isRestDue, hasRest } = saved;
-    const offer = offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
-    offer.isRestDue = isRestDue;
-    offer.hasRest = hasRest;
-    if (saved.isUninferred) offered.markUninferred(offer);
+  for (const { agentId, resources, tasks, planned } of from.offers) {
+    offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
   }
-  if (from.offers.some((saved) => saved.isUninferred)) state.inferringClients.add(client);
 }

@@ -120,7 +120,7 @@ const checkDemandState: Check = (field, value) => {
   if (wanted > count) throw invalid(`${field}.wanted`, wanted, 'it is more than the count', 'take a new snapshot');
 };
 
-/** The tasks of an offer can be negative, if more came back than it was cut for. */
+/** In snapshots of 0.7.0, the tasks of an offer can be negative. */
 const checkInteger: Check = (field, value) => {
   if (!Number.isSafeInteger(value)) throw invalid(field, value, 'it is not an integer', 'take a new snapshot');
 };
@@ -135,16 +135,12 @@ const checkOffered = objectOf({
   doubts: listOf(checkDoubt),
   spare: listOf(checkCount),
   isReported: checkFlag,
-  answered: checkCount,
   offers: listOf(
     objectOf({
       agentId: checkIdOf,
       resources: checkPresent,
       tasks: listOf(checkInteger),
       planned: orNull(checkPositive),
-      isUninferred: checkFlag,
-      isRestDue: checkFlag,
-      hasRest: checkFlag,
     }),
   ),
 });

@@ -58,17 +58,12 @@ export interface OfferedSnapshot {
   doubts: Doubt[];
   spare: number[];
   isReported: boolean;
-  /** How many of the offers are not newer than the latest one of which something came back. */
-  answered: number;
   /** Oldest first. */
   offers: {
     agentId: string;
     resources: Json;
     tasks: number[];
     planned: number | null;
-    isUninferred: boolean;
-    isRestDue: boolean;
-    hasRest: boolean;
   }[];
 }
 

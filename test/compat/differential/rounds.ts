@@ -123,13 +123,18 @@ function* decline(scene: Scene, decide: Decisions, table: number, rows: readonly
 /** Launches a task on each offer, and returns the rest of it. */
 function* launch(scene: Scene, decide: Decisions, offers: readonly AllocatorOffer[]): Iterable<Call> {
   const filters = decide.pick(FILTERS);
-  const rests = offers.map((offer) => {
+  const tasks = offers.map(({ resources }) => anyTask(decide, resources));
+  const rests = offers.map((offer, at) => {
     const { frameworkId, agentId, role, resources } = offer;
-    const task = anyTask(decide, resources);
+    const task = tasks[at]!;
     scene.tasks.push({ frameworkId, agentId, role, resources: task });
     return { ...offer, resources: resources.minus(task) };
   });
 
+  if (decide.chance(0.3)) {
+    yield* offers.map((offer, at) => call('answerOffer', offer, [tasks[at]], filters));
+    return;
+  }
   if (decide.chance(0.4)) {
     yield call('recoverOffers', rests, filters);
     return;

@@ -7,12 +7,13 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 // Not the global one, which a test with a virtual cluster may have faked.
 import { setImmediate } from 'node:timers';
+import { amountsIn } from '../../../allocator/checks/amounts.js';
 import type { LogFields, LogLevel } from '../../../base/core.js';
 import { defined } from '../../../base/defined.js';
 import type { ErrorFacts } from '../../../base/error-facts.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { FiltersMessage } from '../../../protocol/messages/common.js';
-import type { DemandMessage, UnmetRequest } from '../../../protocol/messages/demand.js';
+import type { DemandMessage, DemandRequestMessage, UnmetRequest } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo, MasterInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { InverseOfferMessage, OfferMessage, OperationMessage } from '../../../protocol/messages/offer.js';
@@ -24,13 +25,15 @@ import { type Connector, connectWithTls } from '../../../platform/transport/tran
 import { connectWith } from '../../../platform/transport/credentialed-transport.js';
 import { createRunner, type EffectBatch } from '../../../platform/runner/runner.js';
 import { chooseConnector } from '../../../platform/transport/choose-transport.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
 import type { Notice, SchedulerEffect, SchedulerInput } from '../core/events.js';
 import { reduceScheduler } from '../core/reduce-scheduler.js';
 import { createScheduler, rolesOf, type SchedulerState } from '../core/scheduler-state.js';
 import { checkCall } from './check-call.js';
 import { createMasterSource, type Masters, type MasterSource } from './master-source.js';
 import { createSchedulerLink, type SchedulerLink } from './scheduler-link.js';
-import type { Demand, ReviveOptions, SchedulerDriverOptions } from './scheduler-options.js';
+import type { Demand, DriverRequest, ReviveOptions, SchedulerDriverOptions } from './scheduler-options.js';
 import { type Drive, type SchedulerCore, VIRTUAL_SOURCE, type VirtualMasters } from './virtual-masters.js';
 
 /** What callbacks return: nothing, or a promise if they are async. */
@@ -237,9 +240,10 @@ export class SchedulerDriver {
 
   /** Throws MeteError INVALID_ARGUMENT for a list if the framework has several roles. */
   private demandByRole(demand: Demand): DemandMessage {
-    if (!isList(demand)) return Object.fromEntries(Object.entries(demand).map(([role, list]) => [role, [...list]]));
+    if (!isList(demand))
+      return Object.fromEntries(Object.entries(demand).map(([role, list]) => [role, list.map(toMessage)]));
     const [role, ...others] = rolesOf(this.framework);
-    if (role !== undefined && others.length === 0) return { [role]: [...demand] };
+    if (role !== undefined && others.length === 0) return { [role]: demand.map(toMessage) };
     const reason = 'it is a list, but the framework does not have exactly one role';
     const hint = 'give an object with a list for each role';
     throw new MeteError('INVALID_ARGUMENT', { field: 'demand', value: demand, reason, hint });
@@ -370,4 +374,10 @@ function isList<T>(value: readonly T[] | object | undefined): value is readonly 
 
 function used(): MeteError {
   return invalid('driver', 'started', 'a driver can be started only once', 'create a new driver');
+}
+
+/** Converts `Resources` to plain amounts. Everything else is left for `checkCall`, even a request that is no object. */
+function toMessage(request: DriverRequest): DemandRequestMessage {
+  if (!(request?.resources instanceof Resources)) return request as DemandRequestMessage;
+  return { ...request, resources: quantitiesToRecord(amountsIn('demand.resources', request.resources)) };
 }

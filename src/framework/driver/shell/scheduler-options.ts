@@ -3,6 +3,7 @@ import type { DemandRequestMessage } from '../../../protocol/messages/demand.js'
 import type { FrameworkInfo, OfferConstraintsMessage } from '../../../protocol/messages/framework.js';
 import type { TlsFiles, TlsIdentity } from '../../../platform/tls/tls.js';
 import type { TransportChoice } from '../../../platform/transport/choose-transport.js';
+import type { Resources } from '../../../resources/resources.js';
 import type { Masters } from './master-source.js';
 import type { VirtualMasters } from './virtual-masters.js';
 
@@ -10,7 +11,12 @@ import type { VirtualMasters } from './virtual-masters.js';
  * What a framework waits for: a list of requests for its only role, or lists by role. It is offered agents on which a
  * task fits, as many as it needs, and no more of them than its tasks use.
  */
-export type Demand = readonly DemandRequestMessage[] | Readonly<Record<string, readonly DemandRequestMessage[]>>;
+export type Demand = readonly DriverRequest[] | Readonly<Record<string, readonly DriverRequest[]>>;
+
+/** Equal tasks that a framework waits for. Their size is given as plain amounts, or as `Resources`. */
+export type DriverRequest = Omit<DemandRequestMessage, 'resources'> & {
+  readonly resources: DemandRequestMessage['resources'] | Resources;
+};
 
 export interface ReviveOptions {
   /** Absent: the roles of `demand`, or all. */

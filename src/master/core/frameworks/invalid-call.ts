@@ -6,19 +6,19 @@
  * call. If an ACCEPT over HTTP cannot be parsed, its offers are rescinded, since many frameworks never decline an offer
  * that they have tried to accept.
  */
+import { groupBy } from '../../../base/group-by.js';
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { discardOffer, rescindGang } from '../offers/offers.js';
 import { dropOperation } from '../operations/resource-operations.js';
 import { toFramework, toLink, warn } from '../send.js';
-import type { MasterState } from '../state.js';
+import type { Framework, MasterState } from '../state.js';
+import { countFailedLaunch } from '../tasks/failed-launches.js';
 import { refuseTask } from '../tasks/master-statuses.js';
 import { findOffer, openOffersOf } from '../offers/offer-table.js';
 
-export function callRefused(
-  state: MasterState,
-  event: Extract<MasterEvent, { type: 'CallRefused' }>,
-  effects: MasterEffect[],
-): void {
+type CallRefused = Extract<MasterEvent, { type: 'CallRefused' }>;
+
+export function callRefused(state: MasterState, event: CallRefused, effects: MasterEffect[]): void {
   const link = state.links.get(event.link);
   if (link === undefined) return;
   const { call, reason } = event;
@@ -29,6 +29,7 @@ export function callRefused(
     effects.push({ type: 'CloseLink', link: link.id, reason });
     return;
   }
+  countFailedTasks(state, framework, event.tasks);
   for (const { taskId, agentId, isGrouped, message } of event.tasks) {
     const cause = isGrouped ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID';
     refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason: cause, message }, effects);
@@ -46,5 +47,23 @@ export function callRefused(
     // Apply the default decline filter: an immediate new offer would lead to the same invalid call.
     discardOffer(state, offer, {});
     rescindGang(state, offer, effects);
+  }
+}
+
+/**
+ * Counts tasks whose resources could not be read against stated demand, in the role of the offers on their agent. The
+ * event does not say where a group ends, so all grouped tasks of an agent count as one launch.
+ */
+function countFailedTasks(state: MasterState, framework: Framework, tasks: CallRefused['tasks']): void {
+  if (tasks.length === 0 || framework.demandRoles.size === 0) return;
+
+  const offersByAgent = groupBy(openOffersOf(framework), ({ agentId }): string | undefined => agentId);
+  for (const [agentId, refused] of groupBy(tasks, (task) => task.agentId)) {
+    const [offer, ...others] = offersByAgent.get(agentId) ?? [];
+    if (offer === undefined || others.some(({ role }) => role !== offer.role)) continue;
+
+    const singles = refused.filter(({ isGrouped }) => !isGrouped).length;
+    const launches = Math.min(singles + 1, refused.length);
+    for (let count = 0; count < launches; count++) countFailedLaunch(state, offer, []);
   }
 }

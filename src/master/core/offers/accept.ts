@@ -10,6 +10,7 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
+import { countFailedLaunch } from '../tasks/failed-launches.js';
 import { launch, launchGroup } from '../tasks/launch.js';
 import { lastingFromNow } from './filters.js';
 import { takeNamedVolumes } from './named-volumes.js';
@@ -124,10 +125,11 @@ export function newAcceptance(state: MasterState, offers: readonly Offer[], offe
 /** Filters out malformed operations and rejects them before any operation is performed. */
 function rejectMalformed(
   state: MasterState,
-  { framework, agent }: Acceptance,
+  acceptance: Acceptance,
   operations: readonly OperationMessage[],
   effects: MasterEffect[],
 ): OperationMessage[] {
+  const { framework, agent } = acceptance;
   return operations.filter((operation) => {
     const refusal = validateOperationForm(operation) ?? validateOperationId(operation);
     const isLaunch = operation.type === 'LAUNCH' || operation.type === 'LAUNCH_GROUP';
@@ -146,6 +148,9 @@ function rejectMalformed(
     for (const { taskId, agentId } of tasksOf(operation)) {
       refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects);
     }
+    if (operation.type === 'LAUNCH')
+      for (const task of tasksOf(operation)) countFailedLaunch(state, acceptance, [task]);
+    else countFailedLaunch(state, acceptance, tasksOf(operation), operation.launchGroup?.executor);
     return false;
   });
 }

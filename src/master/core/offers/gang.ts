@@ -11,6 +11,7 @@ import { rescindOffer } from './offers.js';
 import { withLimits } from './time-limits.js';
 import type { Framework, Gang, MasterState, Offer } from '../state.js';
 import { launchRefusalOf } from '../tasks/dry-run.js';
+import { countFailedLaunch } from '../tasks/failed-launches.js';
 import { launch } from '../tasks/launch.js';
 import { refuseTask } from '../tasks/master-statuses.js';
 import type { Refusal } from '../validation/index.js';
@@ -48,6 +49,7 @@ export function acceptGang(
   });
   for (const part of parts) {
     if (invalid === undefined) launch(state, part.acceptance, withLimits(part.acceptance, part.tasks), effects);
+    else for (const task of part.tasks) countFailedLaunch(state, part.acceptance, [task]);
     recoverRemaining(state, part.acceptance, call.filters ?? {});
   }
   if (invalid !== undefined) refuseTasks(state, framework, tasks, `A task of the gang is invalid: ${invalid}`, effects);

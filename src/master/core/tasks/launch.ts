@@ -18,6 +18,7 @@ import { loseTask } from '../agents/loss.js';
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { type Launched, launchEqual } from './equal-launches.js';
 import { addExecutor, executorOf, removeExecutor } from './executors.js';
+import { countFailedLaunch } from './failed-launches.js';
 import { toAgent } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
 import { refuseTask } from './master-statuses.js';
@@ -50,6 +51,7 @@ export function launch(
       const { taskId, agentId } = given;
       const detail = { taskId, agentId, state: 'TASK_ERROR', reason: 'REASON_TASK_UNAUTHORIZED' } as const;
       refuseTask(state, framework, { ...detail, message: forbidden }, effects);
+      countFailedLaunch(state, acceptance, [given]);
       continue;
     }
     const task = completed(framework, agent, given);
@@ -62,6 +64,7 @@ export function launch(
     const { taskId, agentId } = task;
     const reason = 'REASON_TASK_INVALID';
     refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects);
+    countFailedLaunch(state, acceptance, [task]);
   }
 }
 
@@ -148,6 +151,7 @@ export function launchGroup(
     for (const { taskId, agentId } of tasks) {
       refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects);
     }
+    countFailedLaunch(state, acceptance, tasks, executorInfo);
     return;
   }
   const known = executorOf(agent, framework.id, executorInfo.executorId);

@@ -1,12 +1,64 @@
-/** Answers to rows of offers: each framework keeps the resources of its new tasks, and gives the rest back. */
+/** Answers to offers: each framework keeps the resources of its new tasks, and gives the rest back. */
 import { invalid, MeteError } from '../../base/errors.js';
-import type { Resources } from '../../resources/resources.js';
+import { Resources } from '../../resources/resources.js';
 import { taskAt } from '../checks/task-columns.js';
 import { addLaunch, countAnswer, type Launch } from '../demand/answered-offers.js';
-import type { Filters, LaunchedTasks } from '../model.js';
+import type { Filters, LaunchedTasks, ReturnedOffer } from '../model.js';
+import { notHeld } from './holdings.js';
 import { checkRow, isRow, type OfferColumns, type Rows } from './offer-rows.js';
 import { addRow, checkObsolete, isUsual, rowNotHeld, runBatch } from './returned-offers.js';
 import type { Rejection, Returns } from './returns.js';
+
+/** The tasks on an offer, and the resources that they leave unused. */
+interface Use {
+  readonly launches: Launch[];
+  rest: Resources;
+}
+
+/** Adds a task; false if it does not fit. */
+function addTo(use: Use, task: Resources): boolean {
+  if (!use.rest.contains(task)) return false;
+
+  use.rest = use.rest.minus(task);
+  addLaunch(use.launches, task);
+  return true;
+}
+
+/** Corrects stated demand. REQUIRES: the rest has been recovered. */
+function countUse({ state }: Returns, offer: ReturnedOffer, { launches, rest }: Use): void {
+  const client = state.frameworks.get(offer.frameworkId)?.clients.get(offer.role);
+  const rests = [{ resources: rest, planned: offer.planned }];
+  if (client !== undefined) countAnswer(state, client, { agentId: offer.agentId, offers: [offer], launches, rests });
+}
+
+function misfit(task: number, resources: Resources, offered: string): MeteError {
+  return new MeteError('NOT_HELD', {
+    field: `task ${task}`,
+    value: resources.toString(),
+    reason: `${offered}, and its earlier tasks count too`,
+    hint: 'use only resources of the offer, and each port once',
+  });
+}
+
+export function answerOffer(
+  returns: Returns,
+  offer: ReturnedOffer,
+  tasks: readonly Resources[],
+  filters: Filters | null,
+): void {
+  const use: Use = { launches: [], rest: offer.resources };
+  tasks.forEach((resources, task) => {
+    if (!addTo(use, resources)) throw misfit(task, resources, `the offer has ${offer.resources.toString()}`);
+  });
+
+  const { frameworkId, agentId, role, resources: whole, planned } = offer;
+  const used = tasks.reduce((sum, task) => sum.plus(task), Resources.EMPTY);
+  if (planned === undefined && returns.defer(frameworkId, agentId, role, whole, filters, used)) return;
+
+  returns.begin(filters);
+  if (!returns.add(0, offer, false, used) || returns.finish() !== null) throw notHeld(offer, 'offer');
+  countUse(returns, offer, use);
+}
 
 export function answerRows(
   returns: Returns,
@@ -35,8 +87,8 @@ class Answers {
   private readonly returnNumbers: Int32Array;
   /** The position of each row in the list. The map stays empty if the call answers all rows. */
   private readonly positions = new Map<number, number>();
-  /** The tasks and the resources that they leave unused, for each row that fails `isUsual`. */
-  private readonly uses = new Map<number, { readonly launches: Launch[]; rest: Resources }>();
+  /** The use of each row that fails `isUsual`. */
+  private readonly uses = new Map<number, Use>();
   /** The rows of removed agents and frameworks that have come back before. */
   private readonly skipped = new Set<number>();
   /** For each use that was staged in the engine, the index of its task. Errors need it to name the task. */
@@ -63,14 +115,7 @@ class Answers {
 
   /** Corrects stated demand. REQUIRES: the batch has succeeded. */
   countLaunches(): void {
-    const { state } = this.returns;
-    for (const [row, { launches, rest }] of this.uses) {
-      const offer = this.offers.offer(row);
-      const client = state.frameworks.get(offer.frameworkId)?.clients.get(offer.role);
-      const rests = [{ resources: rest, planned: offer.planned }];
-      if (client !== undefined)
-        countAnswer(state, client, { agentId: offer.agentId, offers: [offer], launches, rests });
-    }
+    for (const [row, use] of this.uses) countUse(this.returns, this.offers.offer(row), use);
   }
 
   errorOf({ failed, position }: Rejection): MeteError {
@@ -112,9 +157,8 @@ class Answers {
     const resources = taskAt(tasks, task);
     const use = uses.size === 0 ? undefined : uses.get(row);
     if (use !== undefined) {
-      if (!use.rest.contains(resources)) throw this.misfit(task);
-      use.rest = use.rest.minus(resources);
-      return addLaunch(use.launches, resources);
+      if (!addTo(use, resources)) throw this.misfit(task);
+      return;
     }
 
     const value = returns.stage(resources);
@@ -125,11 +169,6 @@ class Answers {
 
   private misfit(task: number): MeteError {
     const row = this.tasks.rows[task]!;
-    return new MeteError('NOT_HELD', {
-      field: `task ${task}`,
-      value: taskAt(this.tasks, task).toString(),
-      reason: `row ${row} offers ${this.offers.resources(row).toString()}, and its earlier tasks count too`,
-      hint: 'use only resources of the offer, and each port once',
-    });
+    return misfit(task, taskAt(this.tasks, task), `row ${row} offers ${this.offers.resources(row).toString()}`);
   }
 }
