@@ -46,6 +46,8 @@ export interface RegistryBackend {
   retryError?(): { readonly reason: string; readonly hint: string } | null;
   /** Whether a call waits for space in the storage. */
   isFull?(): boolean;
+  /** The size of the jobs for which its disk still has room. */
+  roomBytes?(): number;
   /** The size of a registry for which the storage has room; null: unknown. */
   capacityBytes?(): Promise<number | null>;
   /** Waits for pending calls, then closes the storage. */

@@ -108,7 +108,7 @@ export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
     [],
     ({ registry }) => registry?.principalBudgetBytes ?? [],
   ),
-  gauge('mete_registry_full', '1 while a write waits for space.', [], ({ registry }) =>
+  gauge('mete_registry_full', '1 while the registry has no space for new jobs.', [], ({ registry }) =>
     registry === null ? [] : Number(registry.isFull),
   ),
   gauge(

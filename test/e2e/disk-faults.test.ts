@@ -93,6 +93,38 @@ describe('disks', { skip: !canMount && 'it needs FUSE and a mount namespace', co
     await waitFor('the exit despite a hung call', () => agent.child.signalCode === 'SIGKILL');
   });
 
+  test('a master on a full disk refuses new jobs, stores other changes, and takes jobs again with space', async (t) => {
+    const ground = await openGround();
+    t.after(() => ground.close());
+    const mete = (line) => ground.run(line.split(' '));
+    const disk = join(ground.directory, 'master');
+    fs.mkdirSync(disk);
+
+    const mount = `mount -t tmpfs -o size=20m,mode=755 none '${disk}'`;
+    const master = await startDaemon(ground, ['master', '--work-dir', disk], mount);
+    ground.clientEnvironment['METE_MASTER'] = master.address;
+    const fill = () => master.enter(['sh', '-c', `cat /dev/zero >> '${disk}/filler'; true`]);
+    assert.equal((await mete('run --restart always --name old -- true')).code, 0);
+
+    fill();
+    await master.metric('mete_registry_full 1');
+    assert.match((await mete('run --restart always --name new -- true')).stderr, /disk of the master's .* is full/);
+    assert.equal((await mete('stop old')).code, 0);
+
+    // Without its reserve, the master lets a change wait.
+    master.enter(['rm', join(disk, 'registry/disk-reserve')]);
+    fill();
+    const weight = mete('weight set ads 2');
+    const queued = async () => JSON.parse(await master.text('/metrics/snapshot'))['registrar/queued_operations'];
+    await waitFor('the change to wait', async () => (await queued()) > 0);
+    assert.match((await mete('jobs')).stdout, /old/);
+
+    master.enter(['rm', join(disk, 'filler')]);
+    assert.equal((await weight).code, 0);
+    await master.metric('mete_registry_full 0');
+    assert.equal((await mete('run --restart always --name new -- true')).code, 0);
+  });
+
   test('an agent with a nearly full disk keeps its tasks, says so, and gets new ones when it has space', async (t) => {
     const ground = await openGround();
     t.after(() => ground.close());

@@ -2,11 +2,11 @@
  * Keeps bytes and inodes with which an agent starts and writes its checkpoint on a full disk. The bytes are freed in small
  * parts, since the process that has filled the disk takes whatever the agent does not use at once.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orElse } from '../../base/or-else.js';
+import { filler, reservedBytes, takeFromReserve } from '../../platform/storage/disk-room.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
 
 const RESERVE_BYTES = 1 << 24;
@@ -14,24 +14,15 @@ const RESERVE_BYTES = 1 << 24;
 const LEAST_BYTES = 1 << 20;
 const RESERVE_INODES = 32;
 const START_BYTES = 1 << 17;
-const BLOCK_BYTES = 4096;
 
 const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reserve');
 
 /** A folder of empty files. */
 const inodeReserveIn = (workDir: string): string => join(workDir, 'meta', 'inode-reserve');
 
-const reservedBytes = (workDir: string): number => statSync(reserveIn(workDir), { throwIfNoEntry: false })?.size ?? 0;
-
-/** Frees so many bytes of the reserve, in whole blocks. Returns false if none were left. */
+/** Frees so many bytes of the reserve. Returns false if none were left. */
 export function freeReserved(workDir: string, bytes: number): boolean {
-  return orElse(() => {
-    const reserved = reservedBytes(workDir);
-    const kept = BLOCK_BYTES * Math.floor((reserved - bytes) / BLOCK_BYTES);
-    if (kept > 0) truncateSync(reserveIn(workDir), kept);
-    else rmSync(reserveIn(workDir), { force: true });
-    return reserved > 0;
-  }, false);
+  return takeFromReserve(reserveIn(workDir), bytes);
 }
 
 /** Frees what a start needs, if the disk lacks it. Returns whether it does. */
@@ -53,8 +44,8 @@ export function keepLeastReserve(workDir: string): boolean {
   if (freeBytes < 8 * LEAST_BYTES || (totalInodes > 0 && freeInodes < 4 * RESERVE_INODES)) return false;
 
   if (totalInodes > 0) keepInodes(inodeReserveIn(workDir));
-  if (reservedBytes(workDir) < LEAST_BYTES)
-    writeFileSync(reserveIn(workDir), randomBytes(LEAST_BYTES), { mode: 0o600 });
+  if (reservedBytes(reserveIn(workDir)) < LEAST_BYTES)
+    writeFileSync(reserveIn(workDir), filler(LEAST_BYTES), { mode: 0o600 });
   return true;
 }
 
@@ -62,7 +53,7 @@ export function keepLeastReserve(workDir: string): boolean {
 export async function keepReserve(workDir: string): Promise<void> {
   if (!keepLeastReserve(workDir)) return;
 
-  if (diskSpace(workDir).freeBytes + reservedBytes(workDir) >= 4 * RESERVE_BYTES) await keepBytes(workDir);
+  if (diskSpace(workDir).freeBytes + reservedBytes(reserveIn(workDir)) >= 4 * RESERVE_BYTES) await keepBytes(workDir);
 }
 
 function keepInodes(folder: string): void {
@@ -73,9 +64,8 @@ function keepInodes(folder: string): void {
 }
 
 async function keepBytes(workDir: string): Promise<void> {
-  const missing = RESERVE_BYTES - reservedBytes(workDir);
+  const missing = RESERVE_BYTES - reservedBytes(reserveIn(workDir));
   if (missing <= 0) return;
 
-  // Some file systems would compress zeros.
-  await appendFile(reserveIn(workDir), Buffer.alloc(missing, randomBytes(1 << 20)), { mode: 0o600 });
+  await appendFile(reserveIn(workDir), filler(missing), { mode: 0o600 });
 }

@@ -49,6 +49,10 @@ export interface Excess {
 
 /** Null if the submission fits. */
 export function budgetExcess(budget: JobBudget, space: RegistrySpace, request: SpaceRequest): Excess | null {
+  if (request.bytes > space.roomBytes) {
+    const message = "the disk of the master's work directory is full; an operator must free space";
+    return { message, bytes: 0, isOwn: false };
+  }
   if (space.isFull) {
     const message = 'the storage of the registry is full; an operator must free space, see the log of the master';
     return { message, bytes: 0, isOwn: false };

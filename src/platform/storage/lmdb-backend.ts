@@ -4,6 +4,7 @@
  *
  *     DIRECTORY/data.mdb      the registry, with LMDB's lock.mdb beside it
  *     DIRECTORY/process.lock  pid file of the process that has it open (process-lock.ts)
+ *     DIRECTORY/disk-reserve  room for writes on a full disk (registry-disk.ts)
  *     MARK                    records that a registry was created, so that a lost one is not taken for a first start
  *
  * A master never starts with an empty registry if there was one: it fails, and names the file and a hint. The file is
@@ -17,6 +18,7 @@ import { orElse } from '../../base/or-else.js';
 import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
 import { flushPath, replaceFile } from '../../base/replace-file.js';
 import { MIB } from '../../base/size.js';
+import { sleep } from '../../base/wait.js';
 import { conflict } from '../../protocol/stored/registry-conflict.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
 import { diskSpace } from '../system/disk-space.js';
@@ -24,6 +26,7 @@ import { openExclusively } from './lmdb-exclusive.js';
 import { readLmdb } from './lmdb-pages.js';
 import { lockProcess, type ProcessLock } from './process-lock.js';
 import { loadLmdb } from './lmdb-package.js';
+import { RegistryDisk } from './registry-disk.js';
 
 export interface LmdbOptions {
   /** Created if it does not exist. */
@@ -48,6 +51,14 @@ const VERSION_KEY = Buffer.from('\u0001version');
 /** lmdb-js stores a version before each value, as a double. */
 const VERSION_BYTES = 8;
 
+const PAGE_BYTES = 4096;
+/** What a commit of FEW_KEYS copies, with the pages above theirs and the list of free pages. */
+const COMMIT_BYTES = 32 * PAGE_BYTES;
+const FEW_KEYS = 4;
+const ROOM_POLL_MS = 500;
+
+const FULL_DISK = { reason: 'the disk of the work directory is full', hint: 'free up disk space' } as const;
+
 /** Content of the mark. */
 const MARK_TEXT = `${JSON.stringify({ registry: 'lmdb', form: 1 })}\n`;
 
@@ -70,10 +81,12 @@ function makePrivateDirectory(directory: string): void {
 export async function openLmdbBackend(options: LmdbOptions): Promise<RegistryBackend> {
   const { directory, warn } = options;
   withFiles(directory, () => makePrivateDirectory(directory));
+  const disk = new RegistryDisk(directory);
+  disk.makeRoomToStart();
   const path = join(directory, 'process.lock');
   try {
     const lock = await lockProcess({ path, warn, inUse: (holder) => inUse(directory, holder) });
-    return new LmdbBackend(options, lock);
+    return new LmdbBackend(options, lock, disk);
   } catch (error) {
     throw ofFile(directory, error);
   }
@@ -108,11 +121,14 @@ class LmdbBackend implements RegistryBackend {
   private database: RootDatabase<Buffer, Buffer> | null = null;
   private isMarked = false;
   private isRead = false;
+  private waitsForRoom = false;
+  private readonly closing = new AbortController();
   private pendingWrite: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly options: LmdbOptions,
     private readonly lock: ProcessLock,
+    private readonly disk: RegistryDisk,
   ) {
     this.location = `lmdb at ${options.directory}`;
   }
@@ -131,7 +147,20 @@ class LmdbBackend implements RegistryBackend {
     return work;
   }
 
+  isFull(): boolean {
+    return this.waitsForRoom;
+  }
+
+  retryError(): typeof FULL_DISK | null {
+    return this.waitsForRoom ? FULL_DISK : null;
+  }
+
+  roomBytes(): number {
+    return this.disk.roomBytes();
+  }
+
   async close(): Promise<void> {
+    this.closing.abort();
     await this.pendingWrite;
     await this.database?.close();
     this.database = null;
@@ -140,6 +169,7 @@ class LmdbBackend implements RegistryBackend {
 
   private async write(expectedVersion: number, writes: readonly RegistryWrite[]): Promise<number> {
     const { directory, mark, reached = () => undefined } = this.options;
+    await this.awaitRoom(writes);
     this.lock.check();
     reached('opening');
     this.database ??= await this.open();
@@ -165,7 +195,24 @@ class LmdbBackend implements RegistryBackend {
     if (!this.isMarked) withFiles(mark, () => writeMark(mark, directory));
     this.isMarked = true;
     reached('marked');
+    // This fills the reserve, also on a master that gets no jobs.
+    this.disk.roomBytes();
     return version;
+  }
+
+  private async awaitRoom(writes: readonly RegistryWrite[]): Promise<void> {
+    const { directory } = this.options;
+    const valueBytes = writes.reduce((sum, [key, value]) => sum + key.length + (value?.length ?? 0), 0);
+    // Each key may be on a page of its own, which the commit copies.
+    const fileBytes = (): number => orElse(() => statSync(join(directory, 'data.mdb')).size, 0);
+    const pageBytes = writes.length <= FEW_KEYS ? 0 : Math.min(writes.length * PAGE_BYTES, fileBytes());
+
+    while (!withFiles(directory, () => this.disk.makeRoom(COMMIT_BYTES + pageBytes + 2 * valueBytes))) {
+      this.waitsForRoom = true;
+      await sleep(ROOM_POLL_MS, this.closing.signal);
+      if (this.closing.signal.aborted) throw unusable(directory, new Error('no space left on its disk'));
+    }
+    this.waitsForRoom = false;
   }
 
   private async open(): Promise<RootDatabase<Buffer, Buffer>> {

@@ -31,7 +31,9 @@ export interface RegistrySpace {
   readonly usedBytes: number;
   /** The size for which the storage has room; Infinity: unknown. */
   readonly capacityBytes: number;
-  /** Whether a write waits for space. */
+  /** The size of the jobs for which its disk still has room; Infinity: unknown. */
+  readonly roomBytes: number;
+  /** Whether a write waits for space, or the disk has no room for jobs. */
   readonly isFull: boolean;
   /** What the jobs of a principal take. */
   readonly bytesOf: (principal: string | null) => number;
@@ -161,10 +163,12 @@ class StoringRegistrar implements Registrar {
 
   space(): RegistrySpace {
     this.readCapacity();
+    const roomBytes = this.options.backend.roomBytes?.() ?? Infinity;
     return {
       usedBytes: this.form.bytes,
       capacityBytes: this.capacityBytes,
-      isFull: this.options.backend.isFull?.() ?? false,
+      roomBytes,
+      isFull: roomBytes === 0 || this.options.backend.isFull?.() === true,
       bytesOf: (principal) => this.form.bytesOf(principal ?? ''),
     };
   }

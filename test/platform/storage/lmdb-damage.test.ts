@@ -230,7 +230,7 @@ function asNobody(body: () => void): void {
   }
 }
 
-test('a full disk stops the master with an error, and no completed write is lost', async () => {
+test('a write that LMDB cannot finish stops the master with an error, and no completed write is lost', async () => {
   await inWorkDir(async (workDir) => {
     await fill(workDir, 2);
     // Files cannot grow beyond 64 blocks of 1024 bytes, like on a full disk.
