@@ -1,7 +1,7 @@
 /**
  * Garbage collection of sandboxes. It periodically checks the disk usage and removes sandboxes whose executor ended
- * longer ago than the delay. The delay shrinks with the disk usage: with a headroom of 0.1 and half of the disk in use,
- * to 0.4 of `gcDelayMs`. Facts: `gc.cpp`, `Slave::checkDiskUsage` of Mesos' agent. The age counts from the modification
+ * longer ago than the delay. With `gcDiskHeadroom`, the delay shrinks with the disk usage, as in Mesos: with 0.1 and
+ * half of the disk in use, to 0.4 of `gcDelayMs`. Facts: `gc.cpp`, `Slave::checkDiskUsage` of Mesos' agent. The age counts from the modification
  * time of the sandbox. The agent sets it when it learns that the executor has ended (`markEnd` in
  * src/containers/sandbox/sandbox.ts), so a later restart of the agent does not change it. Job code is removed when it
  * was unused for `gcDelayMs`, however full the disk is, but for at least a day.
@@ -28,7 +28,7 @@ import { CODE_DIRECTORY } from './work-dir.js';
 export interface SandboxGcSettings {
   /** Maximum delay after the end of an executor; default one week. */
   readonly gcDelayMs?: number | undefined;
-  /** Share of the disk to keep free; default 0.1. If less is free, sandboxes of ended executors are not kept. */
+  /** Share of the disk to keep free; default: none. If less is free, sandboxes of ended executors are not kept. */
   readonly gcDiskHeadroom?: number | undefined;
   /** Interval of the disk check; default one minute. */
   readonly diskWatchIntervalMs?: number | undefined;
@@ -142,7 +142,7 @@ async function findCode(root: string): Promise<string[]> {
 
 export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   const { workDir, isInUse, log } = options;
-  const { gcDelayMs = 7 * DAY_MS, gcDiskHeadroom = 0.1, diskWatchIntervalMs = 60_000 } = options;
+  const { gcDelayMs = 7 * DAY_MS, gcDiskHeadroom, diskWatchIntervalMs = 60_000 } = options;
   const { nowMs = Date.now, space = () => diskSpace(workDir) } = options;
   const root = join(workDir, 'slaves');
   const counts = { pending: 0, succeeded: 0, failed: 0 };
@@ -185,7 +185,10 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
     );
   };
 
-  const delayMs = (): number => Math.max(graceMs, gcDelayMs * (1 - gcDiskHeadroom - space().usedByteShare));
+  const delayMs = (): number =>
+    gcDiskHeadroom === undefined
+      ? gcDelayMs
+      : Math.max(graceMs, gcDelayMs * (1 - gcDiskHeadroom - space().usedByteShare));
   const shortage = (): DiskAmount | null => (hasPressure ? shortageOf(space(), true, options.minFreeDiskBytes) : null);
 
   const sizeOf = async (directory: string): Promise<DiskAmount> => {

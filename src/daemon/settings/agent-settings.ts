@@ -201,13 +201,12 @@ const DISK = {
   gcDelayMs: setting(
     TIME,
     7 * 24 * 60 * MINUTE,
-    'maximum time to keep the sandbox of a completed executor; shorter as the disk fills up',
+    'time to keep the sandbox of a completed executor, unless the disk needs the room',
     'gc_delay',
   ),
-  gcDiskHeadroom: setting(
+  gcDiskHeadroom: optional(
     number({ min: 0, max: 1 }),
-    0.1,
-    'fraction of the disk to keep free; below it, sandboxes are removed when their executors complete',
+    'shorten --gc-delay as the disk fills, to nothing when only this fraction is free',
     'gc_disk_headroom',
   ),
   minFreeDiskBytes: optional(

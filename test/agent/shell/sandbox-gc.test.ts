@@ -1,4 +1,4 @@
-/** Garbage collection of sandboxes: the fuller the disk, the earlier. */
+/** Garbage collection of sandboxes. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -75,6 +75,15 @@ test('[C103] a sandbox is removed after a delay that shrinks with disk usage, ne
   const counted = gc.figures();
   assert.equal(counted['gc/path_removals_succeeded'], 3);
   assert.equal(counted['gc/path_removals_failed'], 0);
+});
+
+test('by default, a sandbox stays for the whole delay on a disk that others have filled', async () => {
+  const [old, young] = [sandbox('kept', 'old', 7.1), sandbox('kept', 'young', 6.9)];
+  const space = () => ({ usedByteShare: 0.94 });
+  const gc = createSandboxGc({ workDir, isInUse: () => false, log: assert.fail, nowMs: () => NOW_MS, space });
+  await gc.sweep();
+  assert.deepEqual([existsSync(old), existsSync(young)], [false, true]);
+  rmSync(join(workDir, 'slaves/S/frameworks/F/executors/kept'), { recursive: true });
 });
 
 test('a directory replaced by a link during the removal is not followed', async () => {
