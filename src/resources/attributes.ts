@@ -120,3 +120,9 @@ export function attributesToJson(attributes: readonly Attribute[]): AttributeJso
     return { name, type, text: { value: attribute.text } };
   });
 }
+
+/** The names that have several different values. */
+export function repeatedNames(attributes: readonly Attribute[]): string[] {
+  const distinct = new Map(attributesToJson(attributes).map((one) => [JSON.stringify(one), one.name]));
+  return [...distinct.values()].filter((name, at, names) => names.indexOf(name) < at);
+}

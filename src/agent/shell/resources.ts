@@ -8,9 +8,11 @@ import { type Cpuset, numbersIn } from '../../containers/cgroups/cpuset.js';
 import { allowedCpus, readOwnLimits } from '../../containers/cgroups/own-limits.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
-import { resourcesFromMessages } from '../../resources/message-form.js';
+import type { Resource } from '../../protocol/messages/common.js';
+import { quantitiesToRecord } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { parseResources } from '../../resources/parse-text.js';
+import { amountsFor } from '../../resources/task-resources.js';
 
 /** Capacity of the machine in bytes; null if unknown. */
 export interface Machine {
@@ -27,6 +29,8 @@ export interface NamedResources {
 }
 
 const GIB = 2 ** 30;
+
+const DETECTED_AMOUNTS: readonly string[] = ['cpus', 'mem', 'disk'];
 
 const DEFAULT_CPUS = 1;
 const DEFAULT_MEMORY_BYTES = GIB;
@@ -67,19 +71,26 @@ export function completeResources(given: Resources, names: ReadonlySet<string>, 
 }
 
 /**
- * The description of an agent with the former amounts of the detected resources that have grown. A larger disk or more
- * memory is no change of the settings, so it does not count as a reconfiguration.
+ * The description of an agent with the former amounts of its detected resources. Another size of the disk or the memory
+ * is no change of the settings, so it does not count as a reconfiguration.
  */
-export function withoutGrowth(now: AgentInfo, former: AgentInfo, given: NamedResources): AgentInfo {
-  const ofKind = ({ resources = [] }: AgentInfo, kind: string) => resources.filter(({ name }) => name === kind);
-  const isCovered = (kind: string): boolean =>
-    resourcesFromMessages(ofKind(now, kind)).contains(resourcesFromMessages(ofKind(former, kind)));
+export function withFormerAmounts(now: AgentInfo, former: AgentInfo, given: NamedResources): AgentInfo {
+  const isDetected = ({ name }: Resource): boolean =>
+    [...DETECTED_AMOUNTS, 'ports'].includes(name) && !isNamed(given, name);
+  const kept = (now.resources ?? []).filter((resource) => !isDetected(resource));
+  return { ...now, resources: [...kept, ...(former.resources ?? []).filter(isDetected)] };
+}
 
-  const resources = (now.resources ?? []).flatMap((resource) => {
-    const { name } = resource;
-    return !isNamed(given, name) && isCovered(name) ? ofKind(former, name) : [resource];
+/**
+ * A detected amount may fall, as the size of a ZFS dataset does whenever its pool fills. This raises it as far as the
+ * reservations, volumes and tasks of the former run need, which are `held`, but not beyond its former value.
+ */
+export function coveringHeld(now: Resources, former: Resources, held: Resources, given: NamedResources): Resources {
+  const [has, had, needs] = [now, former, held].map((one) => quantitiesToRecord(amountsFor(one, () => true)));
+  const missing = DETECTED_AMOUNTS.filter((name) => !isNamed(given, name)).map((name) => {
+    return [name, Math.max(0, Math.min(had![name] ?? 0, needs![name] ?? 0) - (has![name] ?? 0))] as const;
   });
-  return { ...now, resources };
+  return now.plus(Resources.fromScalars(Object.fromEntries(missing)));
 }
 
 function diskBytes(directory: string): number | null {

@@ -2,7 +2,7 @@
  * Creates and validates the work directory of an agent, and adds what executors need: the program `mete` in a directory
  * that is first in their PATH, and a cache of job code.
  */
-import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, lstatSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
@@ -105,6 +105,17 @@ export function codeDirectoryOf({ codeDirectory }: WorkDir, user: User | null): 
   return directory;
 }
 
+/** The owner of the directory, or of a link to it, could replace programs and volumes. Root can do so anyway. */
+function refuseOtherOwner(path: string): void {
+  const own = process.geteuid?.();
+  const other = [lstatSync(path).uid, statSync(path).uid].find((uid) => own !== undefined && uid !== own && uid !== 0);
+  if (other === undefined) return;
+
+  const reason = `it belongs to another account, with the uid ${other}`;
+  const hint = `set another --work-dir; or, if you trust its files, take it over: chown ${own} ${shellQuote(path)}`;
+  throw new MeteError('INVALID_ARGUMENT', { field: 'work directory', value: path, reason, hint });
+}
+
 /** Creates and validates the work directory. Throws MeteError INVALID_ARGUMENT with the reason. */
 export function prepareWorkDir(given: string, { execPath, args }: Program): WorkDir {
   if (given === '') throw unusable(given, 'it is missing');
@@ -116,6 +127,7 @@ export function prepareWorkDir(given: string, { execPath, args }: Program): Work
     const program = [execPath, ...plugNPlayOptions(), ...movable(args)];
     makeOpenDirectory(path);
     if (!statSync(path).isDirectory()) throw unusable(path, 'it is not a directory');
+    refuseOtherOwner(path);
     const wasFull = useReserve(path);
     checkWritable(path);
     makeDirectory(binDirectory, 0o755);

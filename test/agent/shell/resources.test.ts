@@ -1,11 +1,20 @@
 /** Detected resources, the work directory, and the advertised address of an agent. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  lchownSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { completeResources, detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
+import { completeResources, coveringHeld, detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import { startAgent } from '../../../src/agent/shell/start-agent.js';
 import { codeDirectoryOf, prepareWorkDir } from '../../../src/agent/shell/work-dir.js';
@@ -148,3 +157,24 @@ test('[C1] an agent has the given resources and detects the others', async () =>
   assert.deepEqual(state['attributes'], { rack: 'r1', cores: 8 });
   await agent.close();
 });
+
+test('a detected amount that has fallen still covers the volumes and tasks, unless it is named', () => {
+  const [now, former] = [parseResources('cpus:1;mem:50;disk:90'), parseResources('cpus:4;mem:100;disk:100')];
+  const held = parseResources('cpus:2;mem:20;disk(db):95');
+  const covering = (given: string): string => String(coveringHeld(now, former, held, NAMED_RESOURCES.read(given, '')));
+  assert.equal(covering('ports:[1-2]'), String(parseResources('cpus:2;mem:50;disk:95')));
+  assert.equal(covering('cpus:1;disk:90'), String(now));
+});
+
+test(
+  'the work directory of another account is refused, also its link',
+  { skip: process.getuid?.() !== 0 && 'it needs root' },
+  () => {
+    const [foreign, link] = [mkdtempSync(join(root, 'foreign-')), join(root, 'foreign-link')];
+    chownSync(foreign, 54_321, 0);
+    symlinkSync(mkdtempSync(join(root, 'own-')), link);
+    lchownSync(link, 54_321, 0);
+    for (const path of [foreign, link])
+      assert.throws(() => prepareWorkDir(path, PROGRAM), /another account, with the uid 54321/);
+  },
+);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { openAgentStore } from '../../../src/platform/storage/agent-store.js';
 import { readBootId } from '../../../src/platform/system/system.js';
 import { completeResources, detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
@@ -12,7 +13,8 @@ import { MeteError } from '../../../src/base/errors.js';
 import { agentInfo, type AgentInfo } from '../../../src/protocol/messages/framework.js';
 import type { AgentId, TaskId } from '../../../src/protocol/schema/schema.js';
 import { toV1Json } from '../../../src/protocol/v1/json.js';
-import { resourcesToMessages } from '../../../src/resources/message-form.js';
+import { parseAttributes } from '../../../src/resources/attributes.js';
+import { attributesToMessages, resourcesToMessages } from '../../../src/resources/message-form.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { logs, startCluster, type TestCluster } from './cluster.js';
 
@@ -99,7 +101,7 @@ test('[C15] [C69] a changed agent refuses to start with the reason; with additiv
   );
 });
 
-test('[C69] resources that are not named may grow, but not shrink', async () => {
+test('[C69] resources that are not named may grow and shrink', async () => {
   const start = (resources: string) => cluster.addAgent(options('grown', resources));
   const first = await start('cpus:1;mem:1;disk:1');
   const id = await registered(first);
@@ -114,9 +116,28 @@ test('[C69] resources that are not named may grow, but not shrink', async () => 
   await second.close('unregister');
 
   const large = await start(`cpus:1;disk:${disk + 1}`);
-  await registered(large);
+  const largeId = await registered(large);
   await large.close();
-  await assert.rejects(start('cpus:1'), /Incompatible agent info/);
+  assert.equal(await registered(await start('cpus:1')), largeId);
+  assert.equal((await agents()).find((agent) => agent.id === largeId)!.resources.disk, disk);
+});
+
+test('an attribute with two values is refused, unless the agent is registered with them', async () => {
+  const start = (text: string) =>
+    cluster.addAgent({ ...options('twice', RESOURCES), attributes: parseAttributes(text) });
+  await assert.rejects(start('disk:ssd;rack:1;disk:hdd'), /--attributes "disk": it is given with several values/);
+  const first = await start('rack:1;rack:1');
+  const id = await registered(first);
+  await first.close();
+
+  const attributes = parseAttributes('disk:ssd;disk:hdd');
+  const store = await openAgentStore(join(first.workDir, 'meta'));
+  const [key, record] = store.entries.find(([, one]) => one.type === 'AGENT')!;
+  await store.commit([
+    { key, record: { ...record, agentInfo: { ...record.agentInfo, attributes: attributesToMessages(attributes) } } },
+  ]);
+  await store.close();
+  assert.equal(await registered(await start('disk:ssd;disk:hdd')), id);
 });
 
 test('[C69] a changed agent with running tasks refuses to start, too, and the tasks keep running', async () => {

@@ -31,6 +31,8 @@ import type { AgentId } from '../../../protocol/schema/schema.js';
 export function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   const map: Record<string, string | number> = {};
   for (const attribute of attributesFromMessages(info.attributes)) {
+    // Constraints test the first value of a name.
+    if (Object.hasOwn(map, attribute.name)) continue;
     if (attribute.type === 'TEXT') setOwn(map, attribute.name, attribute.text);
     else if (attribute.type === 'SCALAR') setOwn(map, attribute.name, attribute.value);
     else setOwn(map, attribute.name, printRanges(attribute.ranges));
