@@ -81,14 +81,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   try {
     const { ip } = options;
     // In a permanent directory the registry is kept, so a restart continues the same cluster.
-    const temporary = [
-      '--registry',
-      'memory',
-      '--history-dir',
-      join(workDir, 'history'),
-      '--store',
-      join(workDir, 'store'),
-    ];
+    const temporary = ['--temporary', '--history-dir', join(workDir, 'history'), '--store', join(workDir, 'store')];
     const kept = options.workDir === undefined ? temporary : ['--work-dir', join(workDir, 'master')];
     const masterArgs = ['master', '--ip', ip, '--port', String(options.port), ...kept, ...options.masterFlags];
     const environment = ownEnvironment(process.env);

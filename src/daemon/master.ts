@@ -157,6 +157,8 @@ async function startIn(
     jobs: config.jobs,
     notifyHosts: config.notifyHosts,
     jobBudget: { totalBytes: config.jobsMaxSizeBytes, principalBytes: config.jobsMaxSizePerPrincipalBytes },
+    // Without the setting, only the master of a temporary cluster has its registry in memory.
+    refusesVolumes: config.registry !== undefined && registryOf(config) === 'memory',
     history: historyOf(config),
     logFile: config.logFile ?? config.externalLogFile,
     webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),

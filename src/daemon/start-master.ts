@@ -103,6 +103,7 @@ export interface MasterOptions {
   readonly notifyHosts?: readonly string[] | undefined;
   /** How much of the registry jobs may take; absent: the default. */
   readonly jobBudget?: JobBudget;
+  readonly refusesVolumes?: boolean;
   /** The history of ended tasks on disk; absent: none. */
   readonly history?: HistorySettings | undefined;
   /** The metrics report how full its disk is. */
@@ -248,12 +249,19 @@ function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
   state: MasterState,
-): Pick<JobControllersOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs' | 'budget'> {
+): Pick<JobControllersOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs' | 'budget' | 'refusesVolumes'> {
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
   const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
   const policy = new JobPolicy(state, trustOf(options));
-  return { policy, address, webhooks: createWebhooks(notifyHosts), timeOfDayMs, budget: options.jobBudget };
+  return {
+    policy,
+    address,
+    webhooks: createWebhooks(notifyHosts),
+    timeOfDayMs,
+    budget: options.jobBudget,
+    refusesVolumes: options.refusesVolumes,
+  };
 }
 
 /** The options of the routes that come from the options of the master. */

@@ -10,6 +10,8 @@ import type { JobView, ListedService } from '../../src/protocol/job-responses.js
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { openGround, PROGRAM, waitFor } from './ground.js';
 
+const VOLUME = ['--volume-path', 'data', '--volume-size', '10MB'];
+
 /** Runs the manual's command that clears a test cluster. */
 async function clear({ ground, master }: Cluster): Promise<string> {
   const page = await readFile(join(ROOT, 'docs', 'operate', 'backup.md'), 'utf8');
@@ -32,7 +34,7 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
   const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources, masterFlags });
   const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
 
-  const volume = ['--volume-path', 'data', '--volume-size', '10MB'];
+  const volume = hasWorkDir ? VOLUME : [];
   const flags = ['--name', 'shop', '--restart', 'always', '--port', 'http', '--role', 'db', ...volume];
   const listed = async () => (await cluster.ask<ListedService>('/services/shop')).instances;
   const runShop = async (): Promise<void> => {
@@ -166,8 +168,10 @@ test('the task of a job that was deleted before the backup ends when its agent r
   assert.doesNotMatch(await mete('jobs'), /^web\t/m);
 });
 
-test('the jobs of a registry in memory end with its master', async (t) => {
-  const { cluster, runs, loseRegistry } = await startShop(t, false);
+test('the jobs of a registry in memory end with its master, so it refuses volumes', async (t) => {
+  const { cluster, mete, runs, loseRegistry } = await startShop(t, false);
+  const service = ['run', '--name', 'db', '--restart', 'always', '--role', 'db', ...VOLUME, '--', 'true'];
+  await assert.rejects(mete(...service), /would forget the job at its restart/);
 
   await loseRegistry();
   await waitFor('the end of the instance', () => !runs());

@@ -17,9 +17,13 @@ import type { Webhooks } from './webhooks.js';
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
+const NO_VOLUMES =
+  'volume: this master would forget the job at its restart; an operator must start it without --registry memory';
+
 interface AdmissionOptions {
   readonly webhooks: Webhooks;
   readonly budget?: JobBudget | undefined;
+  readonly refusesVolumes?: boolean | undefined;
 }
 
 interface AllControllers {
@@ -71,6 +75,10 @@ export class Admission {
     for (const { notify } of specs) {
       const refusal = notify === undefined ? null : this.options.webhooks.refusal(notify.url);
       if (refusal !== null) return answer(403, `notify: ${refusal}`);
+    }
+
+    if (this.options.refusesVolumes === true && specs.some(({ volume }) => volume !== undefined)) {
+      return answer(409, NO_VOLUMES);
     }
 
     const conflict = this.raceOf(principal, names, specs);

@@ -53,6 +53,8 @@ export interface JobControllersOptions {
   readonly address: string;
   readonly webhooks: Webhooks;
   readonly budget?: JobBudget | undefined;
+  /** The registry ends with the master, but the agents and their disks outlast it. */
+  readonly refusesVolumes?: boolean | undefined;
   /** Absent: the master keeps no history. */
   readonly history?: JobHistory | undefined;
   /** Checked before effects are performed; if false, they are dropped. */

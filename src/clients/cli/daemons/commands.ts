@@ -37,15 +37,17 @@ function withWorkDir<C extends { readonly workDir: string | undefined; readonly 
 }
 
 async function runMaster(flags: Fields, context: CommandContext): Promise<number> {
-  const given = configOf(MASTER_SETTINGS, flags, context);
+  const { temporary, ...settings } = flags;
+  const given = configOf(MASTER_SETTINGS, settings, context);
   const logger = createLogger('master', given);
   const { startMasterProcess } = await import('../../../daemon/master.js');
   const { needsWorkDir } = await import('../../../daemon/open-registry.js');
-  const config = needsWorkDir(given) ? withWorkDir('master', given, logger, context) : given;
+  const lasting = (): typeof given => (needsWorkDir(given) ? withWorkDir('master', given, logger, context) : given);
+  const config = temporary === true ? { ...given, workDir: undefined, registry: undefined } : lasting();
   const daemon = await reloadingOnHangup(() =>
     startMasterProcess(config, engineOf(config.engine, context), {
       logger,
-      source: sourceOf(MASTER_SETTINGS, flags, context),
+      source: sourceOf(MASTER_SETTINGS, settings, context),
       environment: context.environment,
       // At once: a master that lost its leadership must not send anything.
       exit: (_reason, code) => process.exit(code),
@@ -89,6 +91,7 @@ export function addDaemonCommands(program: Command, context: CommandContext, don
     .action(async (flags: Fields) => done(await runUp(flags, context)));
   withSettings(program.command('master'), MASTER_SETTINGS)
     .description('run a master, which shares the cluster among jobs and frameworks')
+    .addOption(new Option('--temporary', 'keep the registry in memory (set by local clusters)').hideHelp())
     .action(async (flags: Fields) => done(await reportFailure(runMaster(flags, context))));
   const agent = withSettings(program.command('agent'), AGENT_SETTINGS)
     .summary('run an agent; drain, deactivate or reactivate agents')
