@@ -17,7 +17,7 @@ export interface Link {
   readonly bufferedBytes: number;
   /** This side has closed the connection because the peer was silent. */
   readonly hasTimedOut?: boolean;
-  /** The peer has closed the connection as a refusal. Peers before protocol version 7 never say that. */
+  /** The peer has closed the connection as a refusal. */
   readonly isRefused?: boolean;
   send(frame: Uint8Array): SendResult;
   /** The peer is authenticated: the limits of unauthenticated clients end. Absent: there are none. */

@@ -1,6 +1,5 @@
 /** The header with the facts of an error response, as JSON. The body stays the plain text that Mesos' clients expect. */
 import type { ErrorFacts } from '../base/error-facts.js';
-import { factsInResponse } from './legacy-text.js';
 
 const ERROR_HEADER = 'mete-error';
 
@@ -26,10 +25,10 @@ export function errorHeader(facts: ErrorFacts = {}): Record<string, string> {
   return { [ERROR_HEADER]: JSON.stringify(facts, cut).replace(/[^\x20-\x7e]/g, escape) };
 }
 
-/** The facts of an error response. Older servers send no header; fields of an unknown name or type are ignored. */
-export function factsOfResponse(headers: Readonly<Record<string, unknown>>, body: string): ErrorFacts {
+/** The facts of an error response. Fields of an unknown name or type are ignored. */
+export function factsOfResponse(headers: Readonly<Record<string, unknown>>): ErrorFacts {
   const header = headers[ERROR_HEADER];
-  if (typeof header !== 'string') return factsInResponse(body.trim());
+  if (typeof header !== 'string') return {};
 
   try {
     const fields = Object.entries(JSON.parse(header) as object);

@@ -1,45 +1,29 @@
 /**
- * Protocol versions, so that different releases work together during a rolling upgrade, or while an executor is
- * running. When a connection is opened, both sides announce their version (transport.ts); peers without an announcement
- * have the first. A sender omits what its peer does not support: fields, messages and words marked with a later version
+ * Protocol versions, so that this release and the last one work together during a rolling upgrade, or while an executor
+ * is running. When a connection is opened, both sides announce their version (transport.ts), and refuse an older peer
+ * than that. A sender omits what its peer does not support: fields, messages and words marked with a later version
  * (`since` and `NewerWords` in schema.ts). A receiver ignores unknown fields (unknown-fields.ts).
  *
- * `test/protocol/released` has the schemas of each release; a test compares them with the current ones at that version.
+ * `test/protocol/released` has the schemas of the last release; a test compares them with the current ones.
  */
-import { FIRST_VERSION, LIMITS } from './schema/schema.js';
-import { type Field, MAP_ENTRIES, type Node } from './schema/shape.js';
+import { OLDEST_VERSION } from './schema/schema.js';
+import type { Field, Node } from './schema/shape.js';
 
 /** The current version: the last released one, plus 1 after the first change since that release. */
 export const PROTOCOL_VERSION = 11;
 
-/** Limits of a version. When a limit in schema.ts changes, add the released value to `FORMER_LIMITS`. */
-export interface VersionLimits {
-  readonly frameBytes: number;
-  readonly textLength: number;
-  readonly keyLength: number;
-  readonly listLength: number;
-  readonly byteLength: number;
-  readonly mapEntries: number;
+/** Releases 0.2.0, 0.3.0 and so on each have the next protocol version. The four before call themselves 0.1.0. */
+function releaseAt(version: number): string {
+  return `0.${Math.max(1, version - 3)}.0`;
 }
 
-/** Former limits, by the last version that had them. */
-const FORMER_LIMITS: ReadonlyMap<number, VersionLimits> = new Map([
-  [
-    1,
-    {
-      frameBytes: 16_777_216,
-      textLength: 65_536,
-      keyLength: 1024,
-      listLength: 100_000,
-      byteLength: 8_388_608,
-      mapEntries: 10_000,
-    },
-  ],
-]);
+/** Why a peer with this version is refused, and what to do; null if it is not. Clients show only 200 characters. */
+export function versionRefusal(version: number): string | null {
+  if (version >= OLDEST_VERSION) return null;
 
-export function limitsAt(version: number): VersionLimits {
-  const versions = [...FORMER_LIMITS.keys()].filter((last) => last >= version);
-  return FORMER_LIMITS.get(Math.min(...versions)) ?? { ...LIMITS, mapEntries: MAP_ENTRIES };
+  const peer = version === 0 ? 'a peer without a protocol version' : `mete ${releaseAt(version)} (protocol ${version})`;
+  const own = `mete ${releaseAt(PROTOCOL_VERSION)} (protocol ${PROTOCOL_VERSION})`;
+  return `${peer} is too old for ${own}: upgrade all processes to ${releaseAt(OLDEST_VERSION)} first`;
 }
 
 /** The latest version that both sides support. */
@@ -47,15 +31,14 @@ export function commonVersion(announced: number | undefined): number {
   return Math.min(announced ?? PROTOCOL_VERSION, PROTOCOL_VERSION);
 }
 
-/** The version in the header of a peer; the first one if the header is missing or invalid. */
+/** The version in the header of a peer; 0 if the header is missing or invalid. */
 export function announcedVersion(header: string | string[] | undefined): number {
   const version = Number(header);
-  return Number.isSafeInteger(version) && version > FIRST_VERSION ? version : FIRST_VERSION;
+  return Number.isSafeInteger(version) && version > 0 ? version : 0;
 }
 
-/** Converts nodes to a version: removes newer fields and words, and applies its limits. Equal nodes stay identical. */
+/** Converts nodes to a version: removes newer fields and words. Equal nodes stay identical. */
 export function nodesAt(version: number): (node: Node) => Node {
-  const limits = limitsAt(version);
   const made = new Map<Node, Node>();
   const fieldsAt = (fields: readonly Field[]): Field[] => {
     return fields.filter(({ since }) => since <= version).map((field) => ({ ...field, node: at(field.node) }));
@@ -69,22 +52,12 @@ export function nodesAt(version: number): (node: Node) => Node {
   };
   const convert = (node: Node): Node => {
     switch (node.kind) {
-      case 'text':
-        return { ...node, maxLength: Math.min(node.maxLength, limits.textLength) };
-      case 'bytes':
-        return { ...node, maxLength: Math.min(node.maxLength, limits.byteLength) };
       case 'word':
         return { ...node, words: node.words.filter((word) => (node.newer?.[word]?.since ?? 0) <= version) };
-      case 'list': {
-        // Long lists are only stored, and have their own limit.
-        const isLong = node.maxLength > LIMITS.listLength;
-        return { ...node, item: at(node.item), maxLength: isLong ? node.maxLength : limits.listLength };
-      }
-      case 'map': {
-        const { keyLength, mapEntries } = limits;
-        const maxKeyLength = Math.min(node.maxKeyLength, keyLength);
-        return { ...node, value: at(node.value), maxKeyLength, maxEntries: Math.min(node.maxEntries, mapEntries) };
-      }
+      case 'list':
+        return { ...node, item: at(node.item) };
+      case 'map':
+        return { ...node, value: at(node.value) };
       case 'object':
         return { ...node, fields: fieldsAt(node.fields) };
       default:

@@ -1,9 +1,9 @@
-/** Clients act on the facts of an error, whatever its wording; for older masters, on the sentences of the releases. */
+/** Clients act on the facts of an error, whatever its wording. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import type { ErrorFacts, Rejection } from '../../src/base/error-facts.js';
+import type { Rejection } from '../../src/base/error-facts.js';
 import { readJob } from '../../src/clients/cli/jobs/managed/requests.js';
 import { StoreClient } from '../../src/clients/cli/jobs/files/store-client.js';
 import { offerJob } from '../../src/clients/cli/jobs/managed/submit.js';
@@ -16,7 +16,7 @@ import { scripted } from '../framework/scripted-master.js';
 
 const REWORDED = 'Nein.';
 
-/** The client of a master that lists no jobs, and rejects all else. Without facts it is an older master. */
+/** The client of a master that lists no jobs, and rejects all else. */
 async function rejecting(t: TestContext, status: number, { message, facts }: Rejection): Promise<MasterClient> {
   const server = createServer(({ method, url }, response) => {
     if (method === 'GET' && url?.split('?')[0] === '/jobs') response.end('{"jobs":[]}');
@@ -28,38 +28,33 @@ async function rejecting(t: TestContext, status: number, { message, facts }: Rej
   return clientAt(`127.0.0.1:${(server.address() as AddressInfo).port}`, null, 600_000);
 }
 
-/** An error as a reworded master sends it, and as an older one does. */
-function bothForms(sentence: string, facts: ErrorFacts): Rejection[] {
-  return [{ message: REWORDED, facts }, { message: sentence }];
-}
-
 test('a missing job is told from a master without jobs', async (t) => {
   const sentence = 'there is no job web; mete jobs lists them';
-  for (const rejection of bothForms(sentence, { kind: 'NO_SUCH_JOB' })) {
-    await assert.rejects(readJob(await rejecting(t, 404, rejection), 'web'), { field: 'job', value: 'web' });
-  }
+  const rejection: Rejection = { message: REWORDED, facts: { kind: 'NO_SUCH_JOB' } };
+  await assert.rejects(readJob(await rejecting(t, 404, rejection), 'web'), { field: 'job', value: 'web' });
   await assert.rejects(readJob(await rejecting(t, 404, { message: sentence, facts: {} }), 'web'), { field: 'master' });
 });
 
 test('an object that is not found keeps the field and hint of the master', async (t) => {
   const facts = { field: 'role', value: 'ads', cause: 'it is unknown', hint: 'see mete roles' };
-  for (const rejection of bothForms('NOT_FOUND: role "ads": it is unknown; see mete roles', facts)) {
-    const request = await rejecting(t, 404, rejection);
-    await assert.rejects(request('/why'), { message: 'NOT_FOUND: role "ads": it is unknown; see mete roles' });
-  }
+  const rejection: Rejection = { message: REWORDED, facts };
+  const request = await rejecting(t, 404, rejection);
+  await assert.rejects(request('/why'), { message: 'NOT_FOUND: role "ads": it is unknown; see mete roles' });
 });
 
-test('a detached job that the ACLs deny fails, and one that an older master refuses otherwise falls back to a driver', async (t) => {
-  const offer = async (rejection: Rejection): Promise<unknown> => {
-    const request = await rejecting(t, 403, rejection);
+test('a detached job that the ACLs deny fails, and one that a master without a store refuses otherwise falls back to a driver', async (t) => {
+  const offer = async (given: Rejection): Promise<unknown> => {
+    const request = await rejecting(t, 403, given);
     const store = new StoreClient({ request, upload: request, report: () => undefined });
     const describe = () => Promise.resolve({ name: 'web', command: 'x' });
     return offerJob({ givenName: undefined, describe }, { request, store, access: { credential: null, tls: null } });
   };
   const sentence = 'bob is not authorized to use the role a (ACL register_frameworks)';
-  for (const rejection of bothForms(sentence, { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' })) {
-    await assert.rejects(offer(rejection), { code: 'FORBIDDEN', hint: /--principal/ });
-  }
+  const rejection: Rejection = {
+    message: REWORDED,
+    facts: { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' },
+  };
+  await assert.rejects(offer(rejection), { code: 'FORBIDDEN', hint: /--principal/ });
   assert.deepEqual(await offer({ message: sentence, facts: {} }), {
     refusal: `the master cannot take it: ${sentence}`,
   });
@@ -67,10 +62,9 @@ test('a detached job that the ACLs deny fails, and one that an older master refu
 
 test('a rejected certificate is an error of --tls-cert', async (t) => {
   const facts = { kind: 'CERTIFICATE_REJECTED', cause: 'it has expired', hint: 'renew it' } as const;
-  for (const rejection of bothForms('Certificate rejected: it has expired; renew it\n', facts)) {
-    const request = await rejecting(t, 403, rejection);
-    await assert.rejects(request('/state'), { field: '--tls-cert', reason: /: it has expired; renew it$/ });
-  }
+  const rejection: Rejection = { message: REWORDED, facts };
+  const request = await rejecting(t, 403, rejection);
+  await assert.rejects(request('/state'), { field: '--tls-cert', reason: /: it has expired; renew it$/ });
 });
 
 test('sbatch warns of too few nodes', async () => {
@@ -91,35 +85,36 @@ test('sbatch warns of too few nodes', async () => {
 });
 
 test('a forbidden priority rejects its calls, and the library subscribes again for the others', async (t) => {
-  const sentence = 'bob is not authorized to set the priority 50 (ACL set_priorities)';
-  for (const rejection of bothForms(sentence, { kind: 'ACL_DENIED', acl: 'set_priorities', priority: 50 })) {
-    let subscriptions = 0;
-    let resubscribed!: () => void;
-    const isBack = new Promise<void>((resolve) => (resubscribed = resolve));
-    const master = await scripted((call) => {
-      if (call.type === 'SUBSCRIBE') {
-        if (++subscriptions === 2) resubscribed();
-        return [{ type: 'SUBSCRIBED', frameworkId: `F${subscriptions}` } as Message];
-      }
-      const requests = call.type === 'REVIVE' ? Object.values(call.demand ?? {}).flat() : [];
-      return requests.some(({ priority }) => priority === 50) ? [{ type: 'ERROR', ...rejection }] : [];
-    });
-    t.after(() => master.close());
-    const cluster = await connect(master.address, { onLog: () => undefined });
-    await assert.rejects(
-      cluster.run((n: number) => n, 2, { priority: 50 }),
-      { code: 'FORBIDDEN', reason: rejection.message },
-    );
-    await isBack;
-    await cluster.close();
-  }
+  const rejection: Rejection = {
+    message: REWORDED,
+    facts: { kind: 'ACL_DENIED', acl: 'set_priorities', priority: 50 },
+  };
+  let subscriptions = 0;
+  let resubscribed!: () => void;
+  const isBack = new Promise<void>((resolve) => (resubscribed = resolve));
+  const master = await scripted((call) => {
+    if (call.type === 'SUBSCRIBE') {
+      if (++subscriptions === 2) resubscribed();
+      return [{ type: 'SUBSCRIBED', frameworkId: `F${subscriptions}` } as Message];
+    }
+    const requests = call.type === 'REVIVE' ? Object.values(call.demand ?? {}).flat() : [];
+    return requests.some(({ priority }) => priority === 50) ? [{ type: 'ERROR', ...rejection }] : [];
+  });
+  t.after(() => master.close());
+  const cluster = await connect(master.address, { onLog: () => undefined });
+  await assert.rejects(
+    cluster.run((n: number) => n, 2, { priority: 50 }),
+    { code: 'FORBIDDEN', reason: rejection.message },
+  );
+  await isBack;
+  await cluster.close();
 });
 
 test('the header carries any text, and a malformed one gives no facts', () => {
   const facts = { kind: 'ACL_DENIED', principal: 'Zoë\n作' } as const;
   assert.match(errorHeader(facts)['mete-error']!, /^[\x20-\x7e]+$/);
-  assert.deepEqual(factsOfResponse(errorHeader(facts), ''), facts);
+  assert.deepEqual(factsOfResponse(errorHeader(facts)), facts);
   for (const header of ['{', 'null', '7', '{"field":7,"later":"x"}']) {
-    assert.deepEqual(factsOfResponse({ 'mete-error': header }, ''), {}, header);
+    assert.deepEqual(factsOfResponse({ 'mete-error': header }), {}, header);
   }
 });

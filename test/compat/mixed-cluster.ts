@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { endOf, type Ground, NOVEL, PROGRAM, type Running, waitFor } from '../e2e/ground.js';
+import { endOf, type Ground, NOVEL, type Running, waitFor } from '../e2e/ground.js';
 import { addressOf, askDirectly, type MasterProcess } from '../e2e/masters.js';
 import type { StateView } from '../e2e/cluster.js';
 import { countedBySystem } from '../e2e/words.js';
@@ -19,11 +19,10 @@ export class MixedCluster {
   private readonly taskDirectory: string;
   private driver: Running | null = null;
 
-  /** `url` is that of the leader election; `agentOptions` are for agents of this version. */
+  /** `url` is that of the leader election. */
   constructor(
     private readonly ground: Ground,
     private readonly url: string,
-    private readonly agentOptions: readonly string[] = [],
   ) {
     this.agentDirectory = mkdtempSync(join(ground.directory, 'agent-'));
     this.taskDirectory = mkdtempSync(join(ground.directory, 'tasks-'));
@@ -54,8 +53,7 @@ export class MixedCluster {
     }
     const own = ['--master', this.url, '--work-dir', this.agentDirectory, '--resources', 'cpus:3;mem:2048;disk:100'];
     const timeouts = ['--registration-backoff-factor', '50ms', '--executor-reregistration-timeout', '15secs'];
-    const more = program === PROGRAM ? this.agentOptions : [];
-    this.agent = this.ground.start(['agent', ...COMMON, ...own, ...timeouts, ...more], { program });
+    this.agent = this.ground.start(['agent', ...COMMON, ...own, ...timeouts], { program });
     await addressOf(this.agent);
     await this.isWhole();
   }
@@ -124,18 +122,6 @@ export class MixedCluster {
       assert.deepEqual(seen, ['TASK_RUNNING', 'TASK_FINISHED'], stdout);
       assert.equal(readFileSync(join(this.taskDirectory, `log-${name}`), 'utf8'), 'started\n');
     }
-  }
-
-  /**
-   * A command longer than the limit of the first release fails with a reason on such an agent, without affecting other
-   * tasks.
-   */
-  async rejectsLongCommand(program: string): Promise<void> {
-    const command = `: ${'x'.repeat(100_000)}`;
-    const args = ['execute', '--name', 'long', '--command', command, '--master', this.url];
-    const { code, stdout, stderr } = await this.ground.run(args, { program });
-    assert.notEqual(code, 0);
-    assert.match(stdout + stderr, /command\.value.*65536 characters.*older version/s);
   }
 
   /** Runs a job with a program's command on the current cluster and checks its result. */

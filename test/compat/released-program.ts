@@ -13,20 +13,10 @@ import { ROOT } from '../../scripts/lib/process.mjs';
 
 const run = promisify(execFile);
 
-/** The commit of the first release. */
-export const FIRST_RELEASE = 'ef16e7d';
-export const RELEASES = [
-  FIRST_RELEASE,
-  'afc21326',
-  '5ecaead9',
-  '1b99fe18',
-  '8aa533b5',
-  'd5a9dc66',
-  '3f7dd5c2',
-  '400325b5',
-  '3b598ac1',
-  'cb8e0991',
-];
+/** 0.7.0, whose processes work together with those of this version. */
+export const LAST_RELEASE = 'cb8e0991';
+/** 0.6.0, whose processes are refused. */
+export const OUTDATED_RELEASE = '3b598ac1';
 
 const PROGRAM = `#!/usr/bin/env node
 const [, , command, ...rest] = process.argv;

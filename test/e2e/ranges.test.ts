@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { findLauncher } from '../../src/containers/launch/program.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
-import { releasedProgram } from '../compat/released-program.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, openGround, waitFor } from './ground.js';
 
@@ -167,15 +166,4 @@ test('large files run in ranges, and no index sees the change of another', nativ
   assert.match(output, /@/);
   assert.equal((await mete('files', 'large.118', 'large')).length, 300_000);
   assert.equal((await mete('files', 'large.119', 'large')).length, 300_005);
-});
-
-// Last: with this agent, the cluster cannot use its store.
-test('an agent of a release without ranges runs one index in each task', native, async (t) => {
-  const released = await releasedProgram('5ecaead9');
-  if ('missing' in released) return t.skip(released.missing);
-  await cluster.addAgent(['--attributes', 'age:old'], released);
-  const starts = await submit('mixed', 110, 'echo $METE_INDEX', '--constraint', 'age=old');
-  await mete('wait', 'mixed');
-  assert.deepEqual(sorted(starts()), upTo(110));
-  assert.equal(await mete('logs', 'mixed.105'), '105\n');
 });

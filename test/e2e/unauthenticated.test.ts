@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { test } from 'node:test';
 import { DEFAULT_LIMITS } from '../../src/platform/transport/transport.js';
+import { PROTOCOL_VERSION } from '../../src/protocol/versions.js';
 import { openGround, waitFor } from './ground.js';
 
 const CLIENTS = 1000;
 const AT_A_TIME = 50;
 
-const UPGRADE = 'Host: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13';
+const UPGRADE = `Host: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nmete-protocol: ${PROTOCOL_VERSION}`;
 
 /** The beginning of a frame of 100 MB. */
 function halfFrame(): Buffer {

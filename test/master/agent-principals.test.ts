@@ -6,9 +6,9 @@ import { type AgentPeer, resources, World } from './harness.js';
 
 const INFO = { hostname: 'host', port: 5051, resources: resources('cpus:4;mem:4096') };
 
-function peerAs(world: World, principal: string | null, more: { isOlder?: boolean } = {}): AgentPeer {
+function peerAs(world: World, principal: string | null): AgentPeer {
   const peer = world.agentLink();
-  if (principal !== null) world.feed({ type: 'LinkAuthenticated', link: peer.link, principal, ...more });
+  if (principal !== null) world.feed({ type: 'LinkAuthenticated', link: peer.link, principal });
   return peer;
 }
 
@@ -19,8 +19,8 @@ function register(world: World, principal: string | null): { peer: AgentPeer; id
 }
 
 /** Why the master rejects an agent with this id; null if it accepts it. */
-function reregister(world: World, id: AgentId, principal: string | null, more = {}): string | null {
-  const peer = peerAs(world, principal, more);
+function reregister(world: World, id: AgentId, principal: string | null): string | null {
+  const peer = peerAs(world, principal);
   peer.send({ type: 'REREGISTER_AGENT', agentInfo: { ...INFO, id }, version: '1.11.0' });
   assert.equal(peer.take('SHUTDOWN_AGENT').length, 0);
   return peer.take('AGENT_REREGISTERED').length === 1 ? null : peer.closed;
@@ -53,10 +53,9 @@ test('[B87] the next master knows the principals, also those of unreachable agen
   assert.equal(reregister(next, id, 'm2'), null);
 });
 
-test('[B87] agents of earlier versions are bound after their upgrade', () => {
+test('[B87] an agent is bound when it first has a principal', () => {
   const world = new World();
   const { id } = register(world, null);
-  assert.equal(reregister(world, id, 'm2', { isOlder: true }), null);
   assert.equal(world.registry.principals.size, 0);
   assert.equal(reregister(world, id, 'm2'), null);
   assert.deepEqual([...world.registry.principals], [[id, 'm2']]);

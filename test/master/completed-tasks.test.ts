@@ -41,15 +41,14 @@ test('[B57] requests completed tasks when the reregistrations pause, an equal sh
   );
 });
 
-test('requests a limited number of tasks at a time, and none without the setting or from older agents', () => {
+test('requests a limited number of tasks at a time, and none without the setting', () => {
   const [world, before] = failover(4, { maxReportedTasks: 4000 });
   const agents = before.map((agent) => reregisterAgent(world, agent));
-  world.state.links.get(agents[3]!.link)!.isOlder = true;
   const requests = (): number[] => agents.map((agent) => agent.take('LIST_COMPLETED_TASKS').length);
   world.settle();
   assert.deepEqual(requests(), [1, 1, 0, 0]);
   world.advance(1000);
-  assert.deepEqual(requests(), [0, 0, 1, 0]);
+  assert.deepEqual(requests(), [0, 0, 1, 1]);
   const [plain, [only]] = failover(1, { maxReportedTasks: 0 });
   const agent = reregisterAgent(plain, only!);
   plain.advance(5000);

@@ -320,20 +320,19 @@ test('[B51] an update replaces all fields but user, checkpoint and principal', (
   assert.equal(framework.closed, null);
 });
 
-test('an update reaches the agents with tasks of the framework, and all agents of older versions', () => {
+test('an update reaches only the agents with tasks of the framework', () => {
   const world = new World();
   const busy = world.agent();
   const framework = world.framework();
   world.settle();
   const [offer] = framework.offers();
   framework.launch(offer!, task('t', offer!));
-  const [idle, older] = [world.agent(), world.agent()];
-  world.feed({ type: 'LinkAuthenticated', link: older.link, principal: null, keepsFrameworkInfo: true });
+  const idle = world.agent();
 
   framework.send({ type: 'UPDATE_FRAMEWORK', frameworkInfo: { user: 'nobody', id: framework.id, name: 'renamed' } });
   assert.deepEqual(
-    [busy, idle, older].map((agent) => agent.take('UPDATE_FRAMEWORK_INFO').length),
-    [1, 0, 1],
+    [busy, idle].map((agent) => agent.take('UPDATE_FRAMEWORK_INFO').length),
+    [1, 0],
   );
 });
 

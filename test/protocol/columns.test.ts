@@ -8,7 +8,8 @@ import { decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/pr
 import { COLUMNS_OPCODE, intoColumns, intoRows, MAX_ROWS } from '../../src/protocol/codec/columns.js';
 import { type Message, OPCODES } from '../../src/protocol/messages/messages.js';
 import type { TaskStatus } from '../../src/protocol/messages/task.js';
-import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
+import { type AgentId, type FrameworkId, OLDEST_VERSION, type TaskId } from '../../src/protocol/schema/schema.js';
+import { PROTOCOL_VERSION } from '../../src/protocol/versions.js';
 import { refuses } from '../resources/refuses.js';
 
 const packr = new Packr({ useRecords: false });
@@ -51,15 +52,13 @@ const anyMessages = fc
 
 test('messages arrive unchanged and in order, also at older peers and when columns are forwarded', () => {
   fc.assert(
-    fc.property(anyMessages, fc.constantFrom(1, 2, 3), (messages, protocolVersion) => {
+    fc.property(anyMessages, fc.constantFrom(OLDEST_VERSION, PROTOCOL_VERSION), (messages, protocolVersion) => {
       const [frame] = encodeFrames(messages);
       assert.deepEqual(decodeFrame(frame!), messages);
       const kept = decodeEach(frame!, true).filter((message) => message.type !== 'INVALID');
       assert.deepEqual(intoRows(kept), messages);
       const forwarded = encodeFrames(kept, { protocolVersion });
       assert.deepEqual(forwarded.flatMap(decodeFrame), messages);
-      if (protocolVersion === 3) return;
-      assert.ok(forwarded.flatMap((bytes) => decodeEach(bytes, true)).every((message) => !('more' in message)));
     }),
     { seed: 1, numRuns: 60 },
   );
@@ -73,7 +72,7 @@ test('equal messages share columns, and take fewer bytes than with repeated valu
       [MAX_ROWS, 1],
       type,
     );
-    assert.ok(encodeFrames(messages)[0]!.length < encodeFrame(messages, 3, true).length, type);
+    assert.ok(encodeFrames(messages)[0]!.length < encodeFrame(messages, undefined, true).length, type);
   }
   assert.equal(intoColumns([messageOf('UPDATE', 1), messageOf('UPDATE', 2, 1)]), null);
   assert.equal(intoColumns([messageOf('UPDATE', 1), messageOf('UPDATE', 2, 4)]), null);
@@ -121,10 +120,10 @@ const TWO_INDICES = { taskIds: ['t7', 't9'] as TaskId[], names: ['a.7', 'a.9'], 
 const ARRAY = { ...launchOfIndex(0), more: TWO_INDICES };
 
 test('each task of an array arrives with its name and index, also at older peers', () => {
-  for (const protocolVersion of [1, 2, 3, 4, 5]) {
+  for (const protocolVersion of [OLDEST_VERSION, PROTOCOL_VERSION]) {
     const frames = encodeFrames([ARRAY], { protocolVersion });
     assert.deepEqual(frames.flatMap(decodeFrame), [0, 7, 9].map(launchOfIndex));
-    assert.equal(decodeEach(frames[0]!, true).length, protocolVersion === 5 ? 1 : 3);
+    assert.equal(decodeEach(frames[0]!, true).length, 1);
   }
 });
 

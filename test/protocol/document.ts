@@ -16,7 +16,7 @@ import { COLUMNS_OPCODE, MAX_ROWS } from '../../src/protocol/codec/columns.js';
 import { FRAME_LIMITS } from '../../src/protocol/codec/codec.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT } from '../../src/protocol/codec/repeats.js';
 import * as scheduler from '../../src/protocol/messages/scheduler.js';
-import { FIRST_VERSION, LIMITS } from '../../src/protocol/schema/schema.js';
+import { LIMITS, OLDEST_VERSION } from '../../src/protocol/schema/schema.js';
 import { MAP_ENTRIES, type Node, nodeOf, sinceOf } from '../../src/protocol/schema/shape.js';
 import { VERSION_HEADER } from '../../src/platform/transport/transport.js';
 import * as task from '../../src/protocol/messages/task.js';
@@ -148,7 +148,7 @@ function typeText(node: Node): string {
 
 /** The protocol version that added an item; empty for the first. */
 function sinceText(version: number): string {
-  return version === FIRST_VERSION ? '' : ` Since version ${version}.`;
+  return version <= OLDEST_VERSION ? '' : ` Since version ${version}.`;
 }
 
 function meaning(node: Node): string {
@@ -195,16 +195,16 @@ has it): the first object of a kind brings the list of its field names and a num
 only the number and the values. The bytes 0x40 to 0x7f are such numbers, so integers from 64 to 127 are written as
 uint 8. Frames share no state. Plain msgpack maps are accepted too, so any msgpack library can encode frames.
 
-**Repeated values.** Peers of version 2 may write the byte 0xc1 in place of a field of a record: it stands for the value
+**Repeated values.** A sender may write the byte 0xc1 in place of a field of a record: it stands for the value
 of that field in the record with the same number that ended last before this one began. Texts of up to
 ${MAX_REPEATED_TEXT} characters, numbers, and objects, lists and maps of up to ${MAX_REPEATED_BYTES} bytes can be
 repeated. In full, the repeated values of a frame take at most ${MAX_REPEATED_FRAME_BYTES} bytes; a text or number
 counts as ${MAX_REPEATED_TEXT}. So a hundred status updates of one agent take a third of the space.
 
-**Columns.** Between peers of the same version, from 3 on, the opcode ${COLUMNS_OPCODE} may follow a STATUS_UPDATE, UPDATE, ACKNOWLEDGE,
+**Columns.** The opcode ${COLUMNS_OPCODE} may follow a STATUS_UPDATE, UPDATE, ACKNOWLEDGE,
 STATUS_UPDATE_ACKNOWLEDGEMENT or RUN_TASK. Its body stands for up to ${MAX_ROWS} more messages that equal the one
 before, except for the task id, uuid and timestamp. It has the list \`taskIds\`; for statuses and acknowledgements
-\`uuids\`, 16 bytes for each; and for statuses the list \`timestamps\`. From version 5, those of a RUN_TASK may also differ
+\`uuids\`, 16 bytes for each; and for statuses the list \`timestamps\`. Those of a RUN_TASK may also differ
 in the task's name and in the value of its variable \`METE_INDEX\`: the lists \`names\` and \`indices\` have these texts.
 Each of these messages counts as a repeated value.
 
@@ -226,9 +226,8 @@ Opcodes are never changed or reused.
 ## Versions
 
 This is version ${PROTOCOL_VERSION} of the protocol. Both sides announce their version in the header
-\`${VERSION_HEADER}\` of the WebSocket handshake; a peer that sends none has version ${FIRST_VERSION}. A sender
-leaves out fields and messages that came after the version of its peer (*Since version N*), and keeps to the limits of
-that version.
+\`${VERSION_HEADER}\` of the WebSocket handshake; a peer that sends none, or one below ${OLDEST_VERSION}, is refused with the
+status 426. A sender leaves out fields and messages that came after the version of its peer (*Since version N*).
 
 Types: *text*; *number*, a finite double; *integer*, exact up to 2^53; *flag*, true or false; *bytes*; words are texts
 of a fixed list. A field with a question mark may be absent; null is not a value. Names end in their unit: \`Ms\` is

@@ -7,6 +7,7 @@ import { splitAccept } from '../../src/protocol/messages/invalid-call.js';
 import { longestPart, shortenMessage } from '../../src/protocol/messages/long-messages.js';
 import { type Message, type MessageType, OPCODES, type SchedulerCall } from '../../src/protocol/messages/messages.js';
 import { repairMessage } from '../../src/protocol/schema/repair.js';
+import { LIMITS } from '../../src/protocol/schema/schema.js';
 import { shortMessage } from '../../src/protocol/messages/task.js';
 
 const packr = new Packr({ useRecords: false });
@@ -91,15 +92,14 @@ test('a long status message is cut at a character boundary, with a note', () => 
 });
 
 test('messages over the limit of the receiver are replaced; others of the turn are unchanged', () => {
-  const status = { taskId: 't', state: 'TASK_FINISHED', message: 'done', data: new Uint8Array(9e6) };
+  const status = { taskId: 't', state: 'TASK_FINISHED', message: 'done', data: new Uint8Array(LIMITS.frameBytes) };
   const update = { type: 'UPDATE', status } as unknown as Message;
   const messages: Message[] = [{ type: 'HEARTBEAT' }, update, { type: 'HEARTBEAT' }];
-  const send = (protocolVersion?: number): Message[] =>
-    encodeFrames(messages, { protocolVersion, onLong: ({ message }) => shortenMessage(message) }).flatMap(decodeFrame);
-  assert.deepEqual(send(), messages);
-  const [, , found] = send(1);
+  const frames = encodeFrames(messages, { onLong: ({ message }) => shortenMessage(message) });
+  const [first, found, last] = frames.flatMap(decodeFrame);
+  assert.deepEqual([first, last], [messages[0], messages[2]]);
   assert.ok(found?.type === 'UPDATE' && found.status.state === 'TASK_FINISHED' && found.status.data === undefined);
-  assert.match(found.status.message!, /^done \(data of 9000000 bytes was omitted/);
+  assert.match(found.status.message!, /^done \(data of \d+ bytes was omitted/);
 });
 
 test('detects a message with too many values before it is sent', () => {

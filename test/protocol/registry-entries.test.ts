@@ -22,11 +22,11 @@ test('an entry has the same bytes, in whatever order its fields and the keys of 
   }
 });
 
-test('promises raise the format only while there are any, also under the next leader', () => {
+test('promises have an entry only while there are any', () => {
   const parts = [{ agentId: 'S1', tasks: 2 }];
   const promises = [{ frameworkId: 'F1', role: '*', request: 'wide', sinceMs: 1, fromMs: 2, parts }];
   const { registry, form } = readRegistry(new RegistryForm({ ...emptyRegistry(), promises }).writesOfAll(), 'test');
-  assert.deepEqual([registry.promises, form.head().form], [promises, 6]);
+  assert.deepEqual(registry.promises, promises);
 
   const operation = { type: 'UPDATE_PROMISES', promises: [] };
   applyToRegistry(registry, operation);

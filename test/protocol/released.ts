@@ -1,5 +1,5 @@
 /**
- * Recorded schemas of released protocol versions, and a check of the current ones against them. Objects with the same
+ * Recorded schemas of the last release, and a check of the current ones against them. Objects with the same
  * structure are recorded once and referenced by number.
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -158,19 +158,13 @@ class Comparison {
 
   /** Messages of a released peer must be accepted, and it must not receive more than it accepts. */
   private compareLimits(path: string, recorded: Form, now: Node): void {
-    const older = this.at(now);
-    const pairs = [
-      ['most', lengthOf(now), lengthOf(older)],
-      ['mostKey', keyOf(now), keyOf(older)],
-    ] as const;
-    for (const [name, limit, atVersion] of pairs) {
+    for (const [name, limit] of [
+      ['most', lengthOf(now)],
+      ['mostKey', keyOf(now)],
+    ] as const) {
       const released = (recorded as Readonly<Record<string, unknown>>)[name] as number | undefined;
-      if (released === undefined || limit === undefined || atVersion === undefined) continue;
-      if (limit < released) this.say(path, `is limited to ${limit}, released with ${released}: raise it again`);
-      if (atVersion > released) {
-        const fix = 'see FORMER_LIMITS in versions.ts';
-        this.say(path, `is sent with up to ${atVersion} to peers that take ${released}: ${fix}`);
-      }
+      if (released === undefined || limit === undefined || limit === released) continue;
+      this.say(path, `is limited to ${limit}, released with ${released}: restore it, or add a new field`);
     }
   }
 

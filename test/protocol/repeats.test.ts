@@ -1,4 +1,4 @@
-/** Repeated values in frames: they decode to the same messages, and older peers and general decoders get none. */
+/** Repeated values in frames: they decode to the same messages, and full peers and general decoders get none. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
@@ -45,14 +45,14 @@ test('frames with repeated values decode to the same messages, also with a gener
   );
 });
 
-test('many status updates take a third of the bytes; a peer of version 1 gets them in full', () => {
+test('many status updates take a third of the bytes with repeated values', () => {
   const messages = statuses(100);
   const frames = encodeFrames(messages).map((frame) => frame.slice());
-  const older = encodeFrames(messages, { protocolVersion: 1 }).map((frame) => frame.slice());
-  assert.ok(bytesOf(frames) * 3 < bytesOf(older), `${bytesOf(frames)} and ${bytesOf(older)} bytes`);
-  assert.equal((general.unpack(older[0]!) as unknown[]).length, 200);
-  assert.equal(withoutRepeats(older[0]!), older[0]);
-  assert.deepEqual(older.flatMap(decodeFrame), messages);
+  const full = [encodeFrame(messages).slice()];
+  assert.ok(bytesOf(frames) * 3 < bytesOf(full), `${bytesOf(frames)} and ${bytesOf(full)} bytes`);
+  assert.equal((general.unpack(full[0]!) as unknown[]).length, 200);
+  assert.equal(withoutRepeats(full[0]!), full[0]);
+  assert.deepEqual(full.flatMap(decodeFrame), messages);
 });
 
 test('an invalid message among repeated values is reported alone', () => {

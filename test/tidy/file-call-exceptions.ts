@@ -69,7 +69,6 @@ export const OF_MASTER = {
 /** An agent also loads some of the above. */
 export const OF_AGENT = {
   'only at the start': [
-    'agent/shell/legacy-identity',
     'agent/shell/lineage-file',
     'agent/shell/plug-n-play',
     'containers/devices/machine-files',
@@ -126,7 +125,6 @@ export const OF_AGENT = {
     'agent/shell/hosted-executors',
     'agent/shell/log-rotation',
     'agent/shell/outputs-route',
-    'agent/shell/recover-containers',
     'agent/shell/runtime-dir',
     'agent/shell/sandbox-gc',
     'agent/shell/sandbox-owners',

@@ -7,7 +7,7 @@ const EXCEPTIONS = {
   'what the process has printed itself': `agent/executor/modules/heap-probe allocator/ base/audit library/calls/
     framework/modules/shell/bundle framework/modules/shell/stack-mapper master/shell/v1/operator-protobuf
     platform/telemetry/pretty-line sim/cluster/`,
-  'what mete has installed or stored, and must open at any size': `agent/shell/legacy-identity agent/shell/sandbox-owners
+  'what mete has installed or stored, and must open at any size': `agent/shell/sandbox-owners
     agent/shell/task-users base/package-folder clients/cli/jobs/detached/driver containers/cni/networks
     containers/images/layers/ containers/images/store/ containers/launch/ jobs/shell/archive- master/shell/history/
     jobs/shell/job-history platform/ha/ platform/transport/load-uws protocol/stored/`,

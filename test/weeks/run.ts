@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { builtCommit } from '../../scripts/lib/other-commit.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
-import { releasedProgram } from '../compat/released-program.js';
+import { LAST_RELEASE, releasedProgram } from '../compat/released-program.js';
 import { obstacle, playIsolated } from './isolate.js';
 import {
   allPairsPlan,
@@ -23,9 +23,6 @@ import type { Outcome } from './play.js';
 import { postgresPrograms } from './postgres.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
-
-/** 0.7.0 */
-const FORMER_RELEASE = 'cb8e0991';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -65,7 +62,7 @@ async function programOf(build: string | undefined): Promise<string> {
 async function formerProgram(): Promise<string> {
   if (flags.from !== undefined) return programOf(flags.from);
 
-  const released = await releasedProgram(FORMER_RELEASE);
+  const released = await releasedProgram(LAST_RELEASE);
   return 'program' in released ? released.program : skip(released.missing);
 }
 

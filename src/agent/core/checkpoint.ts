@@ -13,7 +13,6 @@
  * effect of the turn, so a crash cannot undo anything visible outside. Unlike in Mesos, all frameworks are recorded.
  * The tasks of one without `checkpoint` end with the agent, and only their records let its next run report that.
  */
-import { storableStatus, withoutImpliedRunsJobs } from '../../protocol/legacy-text.js';
 import type { CheckpointOf, CheckpointRecord } from '../../protocol/stored/checkpoint.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
@@ -81,8 +80,7 @@ export function checkpointAgent(state: AgentState, effects: Effects): void {
 /** Checkpoints a new or changed framework. */
 export function checkpointFramework(framework: Framework, effects: Effects): void {
   framework.stored = true;
-  const frameworkInfo = withoutImpliedRunsJobs(framework.info);
-  checkpoint(effects, frameworkKey(framework.id), { type: 'FRAMEWORK', frameworkInfo });
+  checkpoint(effects, frameworkKey(framework.id), { type: 'FRAMEWORK', frameworkInfo: framework.info });
 }
 
 export function forgetFramework(framework: Framework, effects: Effects): void {
@@ -136,9 +134,7 @@ export function checkpointTask(task: Task, effects: Effects): void {
 export function checkpointUpdate(stream: UpdateStream, effects: Effects): void {
   const { path, pending } = stream;
   if (path === null) return;
-  const newest = pending[pending.length - 1]!;
-  const status = storableStatus(newest.status);
-  const update = status === newest.status ? newest : { ...newest, status };
+  const update = pending[pending.length - 1]!;
   checkpoint(effects, numbered(`${path}updates/`, stream.stored++), { type: 'UPDATE', update });
 }
 

@@ -11,7 +11,7 @@ import { checkpoint, KEYS, resourceChangeKey } from './checkpoint.js';
 import type { Effects } from './events.js';
 import type { AgentState } from './state.js';
 
-/** Lists up to this length are always written whole; earlier releases can read them. */
+/** Lists up to this length are always written whole. */
 export const SHORT_LIST = 100;
 
 /** Checkpoints the list after a change. `before` is the former one. */

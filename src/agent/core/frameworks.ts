@@ -1,5 +1,4 @@
 /** Frameworks on an agent. They are added with their first task and removed when nothing of them is left. */
-import { withRunsJobs } from '../../protocol/legacy-text.js';
 import { hasCapability } from '../../protocol/messages/framework-capabilities.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -12,14 +11,14 @@ import type { AgentState, Framework } from './state.js';
 import { resumeStreams } from './status-updates.js';
 
 function setInfo(framework: Framework, info: FrameworkInfo, effects: Effects): void {
-  framework.info = withRunsJobs(info, info.name);
+  framework.info = info;
   framework.partitionAware = hasCapability(info, 'PARTITION_AWARE');
   if (framework.stored) checkpointFramework(framework, effects);
 }
 
 /** Takes the FrameworkInfo of a launch. The master sends no updates while it knows no task of the framework here. */
 export function refreshFramework(framework: Framework, info: FrameworkInfo, effects: Effects): void {
-  const isSame = JSON.stringify(withRunsJobs(info, info.name)) === JSON.stringify(framework.info);
+  const isSame = JSON.stringify(info) === JSON.stringify(framework.info);
   if (!isSame) setInfo(framework, info, effects);
 }
 
@@ -31,7 +30,7 @@ export function ensureFramework(state: AgentState, id: FrameworkId, info: Framew
   state.completedFrameworks.delete(id);
   const framework: Framework = {
     id,
-    info: withRunsJobs(info, info.name),
+    info,
     partitionAware: hasCapability(info, 'PARTITION_AWARE'),
     terminating: false,
     stored: false,

@@ -2,7 +2,6 @@
  * Reconstructs the state of a former run from its checkpoint records (checkpoint.ts). Invalid records are skipped and
  * reported; the caller decides whether to continue.
  */
-import { upgradeStatus, withRunsJobs } from '../../protocol/legacy-text.js';
 import type { AgentOperation } from '../../protocol/messages/agent.js';
 import type { CheckpointOf, CheckpointRecord, CheckpointType } from '../../protocol/stored/checkpoint.js';
 import type { Resource } from '../../protocol/messages/common.js';
@@ -147,7 +146,7 @@ function sort(draft: Draft, key: string, record: CheckpointRecord): boolean {
   }
   if (kind === 'frameworks') {
     if (record.type !== 'FRAMEWORK' || record.frameworkInfo.id !== id) return false;
-    draft.frameworks.set(id, withRunsJobs(record.frameworkInfo, record.frameworkInfo.name));
+    draft.frameworks.set(id, record.frameworkInfo);
     return true;
   }
   if (kind === 'operations') {
@@ -175,7 +174,7 @@ function sortTask(run: RunDraft, taskId: string, [what, number]: readonly string
   const n = Number(number);
   if (what === 'task.info' && record.type === 'TASK' && record.taskInfo.taskId === taskId) task.record = record;
   else if (what === 'updates' && record.type === 'UPDATE' && Number.isInteger(n)) {
-    task.updates.set(n, { ...record.update, status: upgradeStatus(record.update.status) });
+    task.updates.set(n, record.update);
   } else if (what === 'acks' && record.type === 'ACKNOWLEDGEMENT' && Number.isInteger(n)) task.acks.add(n);
   else return false;
   return true;

@@ -23,6 +23,7 @@ const EXECUTOR_PATHS: ReadonlySet<string> = new Set([LINK_PATH, '/api/v1/executo
 export interface AgentHandlers {
   driver?: AgentDriver;
   routes?: ExchangeHandler;
+  onOutdated?: (version: number) => void;
 }
 
 function listen(
@@ -53,6 +54,7 @@ function listen(
       options.log('warn', 'connection refused', { remote, reason });
       access?.audit?.record(refusedConnection(remote, reason));
     },
+    onOutdated: (version) => handlers.onOutdated?.(version),
     onFull: () => options.log('warn', FULL_WARNING),
     onFault,
   });

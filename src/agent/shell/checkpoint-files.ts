@@ -4,18 +4,19 @@
  * agent process (storage/run-log.ts); processes in files that a reboot clears (runtime-dir.ts).
  */
 import { join } from 'node:path';
-import { RUN_LOG_FORM } from '../../protocol/stored/checkpoint.js';
-import { type AgentStore, type CheckpointWrite, openAgentStore } from '../../platform/storage/agent-store.js';
+import { type AgentStore, type CheckpointWrite, NEW_FORM, openAgentStore } from '../../platform/storage/agent-store.js';
 import { RunLog } from '../../platform/storage/run-log.js';
+import { CHECKPOINT_FORM } from '../../protocol/stored/checkpoint.js';
+import { migrateRecord } from '../../protocol/stored/migrations/checkpoint.js';
 import { KEYS } from '../core/checkpoint.js';
-import { CheckpointWriter, isOfRuns, withRoom, type WriterOptions } from './checkpoint-writer.js';
+import { CheckpointWriter, withRoom, type WriterOptions } from './checkpoint-writer.js';
 import { ProcessRecordFiles } from './runtime-dir.js';
 import { readLineage } from './lineage-file.js';
 
 /** File name of the log. */
 export const RUN_LOG_FILE = 'runs.log';
 
-export interface CheckpointFiles extends Omit<AgentStore, 'commit' | 'form'> {
+export interface CheckpointFiles extends Omit<AgentStore, 'commit'> {
   /** Run records lost in a power failure, which are expected and no corruption. */
   readonly cutOff: readonly string[];
   /**
@@ -36,13 +37,11 @@ export interface CheckpointOptions extends WriterOptions {
   readonly onRecordFailure: (error: Error) => void;
 }
 
-/** Moves run records from the store, where earlier versions kept them, to the log. Repeated if interrupted. */
-async function moveRuns(store: AgentStore, log: RunLog, { onStep }: CheckpointOptions): Promise<void> {
-  const runs = store.entries.filter(([key]) => isOfRuns(key));
-  await log.commit(runs.map(([key, record]) => ({ key, record })));
-  const form: CheckpointWrite = { key: KEYS.form, record: { type: 'FORM', form: RUN_LOG_FORM } };
+/** Completes a new checkpoint, in which a missing log is then an error. Repeated if interrupted. */
+async function createLog(store: AgentStore, log: RunLog, { onStep }: CheckpointOptions): Promise<void> {
+  await log.commit([]);
   onStep?.('commit');
-  await store.commit([form, ...runs.map(([key]) => ({ key, record: null }))]);
+  await store.commit([{ key: KEYS.form, record: { type: 'FORM', form: CHECKPOINT_FORM } }]);
 }
 
 /**
@@ -67,14 +66,16 @@ export async function openCheckpointFiles(places: CheckpointOptions): Promise<Ch
     await store.close();
   };
   try {
-    if (store.form < RUN_LOG_FORM) await moveRuns(store, log, places);
+    if (store.form === NEW_FORM) await createLog(store, log, places);
     const writer = new CheckpointWriter(store, log, places);
     const runs = await readRuns(store, log, places);
     const notes = new ProcessRecordFiles(runtimeDir, onRecordFailure);
     const lineage = readLineage(directory);
-    const entries = [...store.entries.filter(([key]) => !isOfRuns(key)), ...runs.entries, ...lineage.entries];
+    const migrated = runs.entries.map(([key, record]) => [key, migrateRecord(record)] as const);
+    const entries = [...store.entries, ...migrated, ...lineage.entries];
     return {
       path: store.path,
+      form: store.form,
       unreadable: [...store.unreadable, ...runs.damage, ...lineage.damage],
       cutOff: runs.cutOff,
       entries: [...entries, ...notes.read(entries)],

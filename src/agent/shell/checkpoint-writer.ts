@@ -1,9 +1,9 @@
 /** Writes records to the files of the checkpoint. Those for which the disk has no space stay queued, in their order. */
 import { equalItems } from '../../base/equal-items.js';
-import type { AgentStore, CheckpointWrite } from '../../platform/storage/agent-store.js';
+import { type AgentStore, type CheckpointWrite, NEW_FORM } from '../../platform/storage/agent-store.js';
 import type { RunLog } from '../../platform/storage/run-log.js';
 import { isDiskFull } from '../../platform/system/disk-space.js';
-import { type CheckpointRecord, encodeCheckpoint, formOf, RUN_LOG_FORM } from '../../protocol/stored/checkpoint.js';
+import { CHECKPOINT_FORM, type CheckpointRecord, encodeCheckpoint } from '../../protocol/stored/checkpoint.js';
 import { KEYS } from '../core/checkpoint.js';
 import { writeLineage } from './lineage-file.js';
 
@@ -47,7 +47,7 @@ export class CheckpointWriter {
     private readonly log: RunLog,
     private readonly options: WriterOptions,
   ) {
-    this.form = Math.max(store.form, RUN_LOG_FORM);
+    this.form = store.form === NEW_FORM ? CHECKPOINT_FORM : store.form;
     this.agent = store.entries.find(([key]) => key === KEYS.agent)?.[1] ?? null;
   }
 
@@ -69,12 +69,6 @@ export class CheckpointWriter {
       return;
     }
 
-    const form = record === null ? 0 : formOf(record);
-    if (form > this.form) {
-      this.form = form;
-      this.lasting.push({ key: KEYS.form, record: { type: 'FORM', form } });
-    }
-
     if (key === KEYS.agent) this.enqueueAgent(write);
     else if (!isOfRuns(key)) this.lasting.push(write);
     else if (record?.type !== 'PROCESS') this.ofRuns.push(write);
@@ -82,6 +76,12 @@ export class CheckpointWriter {
 
   /** Each reregistration repeats this record, which must not need space. */
   private enqueueAgent(write: CheckpointWrite): void {
+    // Until it registers, an agent stores nothing that the last release lacks. So that can still start in its place.
+    if (this.form < CHECKPOINT_FORM) {
+      this.form = CHECKPOINT_FORM;
+      this.lasting.push({ key: KEYS.form, record: { type: 'FORM', form: CHECKPOINT_FORM } });
+    }
+
     const { agent } = this;
     const { record } = write;
     if (agent !== null && record !== null && equalItems(encodeCheckpoint(agent), encodeCheckpoint(record))) return;

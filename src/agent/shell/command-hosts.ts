@@ -122,6 +122,12 @@ export class CommandHosts {
     return [...this.hosts].flatMap(({ connection }) => [...connection.containers.values()]);
   }
 
+  /** The lowest protocol version of a host with running executors of former runs; Infinity if there is none. */
+  oldestVersion(): number {
+    const connections = [...this.hosts].map(({ connection }) => connection);
+    return Math.min(...connections.flatMap((one) => (one.containers.size > 0 ? [one.protocolVersion] : [])));
+  }
+
   /** The process of an executor of a former run. */
   processOf(containerId: string): HostedProcess | undefined {
     for (const { connection } of this.hosts) {

@@ -6,7 +6,6 @@ import { NO_AUDIT } from '../../base/audit.js';
 import { defined } from '../../base/defined.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { LinkId, LogFunction } from '../../base/core.js';
-import { upgradeMessage } from '../../protocol/legacy-text.js';
 import { AGENT_EVENTS } from '../../protocol/messages/agent.js';
 import { EXECUTOR_CALLS } from '../../protocol/messages/executor.js';
 import type { AgentEvent as AgentMessage, ExecutorCall, MessageType } from '../../protocol/messages/messages.js';
@@ -276,12 +275,7 @@ function linksOf(
       const status = invalid.messageType === 'EXECUTOR_UPDATE' ? repairMessage(invalid) : null;
       if (status === null) return false;
       log('warn', `invalid fields in a status: ${invalid.error.message}`, { link });
-      const event = {
-        type: 'MessageReceived',
-        at: now(),
-        link,
-        message: upgradeMessage(status as ExecutorCall),
-      } as const;
+      const event = { type: 'MessageReceived', at: now(), link, message: status as ExecutorCall } as const;
       return push(event) !== 'refused';
     },
     onRefused: (link, remote, error) => log('warn', `connection closed: ${error.message}`, { link, remote }),

@@ -12,6 +12,7 @@ import { socketPath } from '../../platform/system/system.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 
 export interface HostConnection {
+  readonly protocolVersion: number;
   /** Running executors by container id, and containers of a crashed host, when the agent connected. */
   readonly containers: ReadonlyMap<string, HostedProcess>;
   readonly orphans: ReadonlySet<string>;
@@ -38,6 +39,7 @@ export function connectHost(directory: string): Promise<HostConnection> {
         if (message.type !== 'HELLO') return handle(message);
         shared.protocolVersion = message.protocolVersion;
         resolve({
+          protocolVersion: message.protocolVersion,
           containers: new Map(message.containers.map((process) => [process.containerId, process])),
           orphans: new Set(message.orphans),
           closed,

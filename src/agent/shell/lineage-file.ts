@@ -1,6 +1,6 @@
 /**
- * The file with the tokens of a work directory. It is apart from the other records, so that earlier versions can still
- * read those. It is one disk sector that is overwritten in place, which is atomic and also works on a full disk.
+ * The file with the tokens of a work directory. It is one disk sector that is overwritten in place, which is atomic
+ * and also works on a full disk.
  */
 import { closeSync, existsSync, fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,10 +2,8 @@
  * Opens the checkpoint and finds the executor processes of a former run. It decides what to recover, kills orphaned
  * containers, and rejects a corrupted checkpoint. Facts: `recover` of Mesos' agent and of its containerizer.
  */
-import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { hostPort } from '../../base/host-port.js';
 import type { FoundContainer } from '../../containers/container.js';
 import { survivesHost } from '../../containers/launch/container-launcher.js';
 import { endContainers, findContainers, STANDALONE } from '../../containers/processes/adopt.js';
@@ -17,13 +15,12 @@ import { isDiskFull } from '../../platform/system/disk-space.js';
 import { KEYS, processKey } from '../core/checkpoint.js';
 import type { ReconfigurationPolicy } from '../core/config.js';
 import { reconfigurationRefusal } from '../core/reconfiguration.js';
-import { type CheckpointEntry, recoverAgent, type RecoveredAgent, type RecoveredExecutor } from '../core/recovered.js';
+import { recoverAgent, type RecoveredAgent, type RecoveredExecutor } from '../core/recovered.js';
 import type { AgentState } from '../core/state.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { type CheckpointFiles, type CheckpointOptions, openCheckpointFiles } from './checkpoint-files.js';
 import type { CommandHosts } from './command-hosts.js';
 import type { Gone, Leftovers } from './executors.js';
-import { LEGACY_FILE, readLegacyFile } from './legacy-identity.js';
 
 export interface FormerRun {
   readonly store: CheckpointFiles;
@@ -51,8 +48,7 @@ export async function openFormerRun(
   const { bootId } = places;
   const store = await openCheckpointFiles({ directory, ...places });
   try {
-    const legacy = await takeOverLegacy(store, directory);
-    const all = recoverAgent([...store.entries, ...legacy], store.unreadable);
+    const all = recoverAgent(store.entries, store.unreadable);
     if (all.errors.length > 0 && strict) throw damaged(store.path, all.errors);
     for (const error of [...all.errors, ...store.cutOff]) damage(error);
     const rebooted = all.bootId !== null && all.bootId !== bootId;
@@ -72,25 +68,6 @@ function damaged(path: string, errors: readonly string[]): MeteError {
     reason: `${errors[0] ?? ''}${more}`,
     hint: 'start the agent with --no-strict to skip the corrupted parts, or move the directory of the file away',
   });
-}
-
-/** Imports the identity file of the first versions. */
-async function takeOverLegacy(store: CheckpointFiles, directory: string): Promise<CheckpointEntry[]> {
-  const path = join(directory, LEGACY_FILE);
-  if (!existsSync(path)) return [];
-  if (store.entries.some(([key]) => key === KEYS.agent)) {
-    rmSync(path, { force: true });
-    return [];
-  }
-  const { info, bootId } = readLegacyFile(path);
-  const endpoint = hostPort(info.hostname, info.port ?? 0);
-  const records: CheckpointEntry[] = [
-    [KEYS.agent, { type: 'AGENT', agentInfo: info, endpoint }],
-    [KEYS.boot, { type: 'BOOT', bootId }],
-  ];
-  await store.commit(records.map(([key, record]) => ({ key, record })));
-  rmSync(path, { force: true });
-  return records;
 }
 
 /** Run records without an agent id must not be recovered by a new agent. */

@@ -8,7 +8,7 @@ import { orElse } from '../../base/or-else.js';
 import { makeParents } from '../../containers/sandbox/sandbox.js';
 import type { ViewedFramework } from '../../authorizer/viewing.js';
 import { namesIn } from '../../platform/system/files.js';
-import { withRunsJobs } from '../../protocol/legacy-text.js';
+import { withRunsJobs } from '../../protocol/stored/migrations/runs-jobs.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { AgentState } from '../core/state.js';
 import { roleOf } from './visible-state.js';

@@ -9,6 +9,7 @@ import { invalid, stackText } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
 import { textOrFile } from '../../platform/settings/value-types.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
+import { CHECKPOINT_FORM } from '../../protocol/stored/checkpoint.js';
 import type { Resources } from '../../resources/resources.js';
 import { createRealClock } from '../../platform/runner/clock.js';
 import { createLoggingLevel, raisedLog } from '../../platform/telemetry/logging-level.js';
@@ -31,6 +32,7 @@ import { type AgentHandlers, openListener } from './agent-listener.js';
 import { ClusterAcls } from './cluster-acls.js';
 import { CommandHosts } from './command-hosts.js';
 import { modelAttributes, withDevices } from './devices.js';
+import { outdatedExecutors } from './outdated-executors.js';
 import { containersOf, forgetRun, type FormerRun, openFormerRun } from './recover-containers.js';
 import { completeResources, namedResources, readMachine } from './resources.js';
 import { openAccess } from './operator-access.js';
@@ -157,6 +159,9 @@ interface Held {
 
 async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options: AgentOptions): Promise<RunningAgent> {
   const { version, logFile, containerizers = [createMesosContainerizer()] } = options;
+  const inHosts = outdatedExecutors(hosts.oldestVersion(), options);
+  if (inHosts !== null) throw inHosts;
+
   const level = createLoggingLevel(options.log);
   const log = raisedLog(options.log, () => level.current);
   const master = watchOf(options.master);
@@ -205,6 +210,13 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     onExit: exit,
   });
   handlers.driver = driver;
+  // An executor with a process of its own shows its version only when it reconnects. After the first registration of
+  // this release none can be too old, so no other client can stop the agent in this way.
+  handlers.onOutdated = (theirs) => {
+    const isAwaited = state.phase === 'RECOVERING' && leftovers.alive.length > 0 && former.store.form < CHECKPOINT_FORM;
+    const error = isAwaited ? outdatedExecutors(theirs, options) : null;
+    if (error !== null) exit({ reason: error.message, code: FAILED, forGood: false, keep: waitingContainers(state) });
+  };
   void lock.lost.then((error) => exit(endWithoutStore(state, error)));
   const nowMs = (): number => clock.nowMs();
   const gc = startGc(options, workDir, state, folders, log);

@@ -337,7 +337,7 @@ async function request(address: string, path: string, options: RequestOptions, b
   }
   const limit =
     response.status === 429 ? new RateLimitError(1000 * (Number(response.headers['retry-after']) || 1)) : undefined;
-  const refused = { status: response.status, text, facts: factsOfResponse(response.headers, text), limit };
+  const refused = { status: response.status, text, facts: factsOfResponse(response.headers), limit };
   if (response.status === 401 || response.status === 403) {
     const { type = path } = (body ?? {}) as { readonly type?: string };
     throw accessDenied(address, type, refused, options);

@@ -117,10 +117,7 @@ async function requestObject(request: ContentRequest, object: string): Promise<B
       const text = content.toString('utf8', 0, MAX_ERROR_BYTES);
       if (response.status < 400 || response.status >= 500) throw new Error(text || `status ${response.status}`);
 
-      const { cause: reason = text, hint = `check the log of the ${origin.name}` } = factsOfResponse(
-        response.headers,
-        text,
-      );
+      const { cause: reason = text, hint = `check the log of the ${origin.name}` } = factsOfResponse(response.headers);
       throw new MeteError('NOT_FOUND', { field: 'files', value: digest, reason, hint });
     }
 

@@ -2,7 +2,7 @@
 import type { TimeZones } from '../../base/cron.js';
 import { defined } from '../../base/defined.js';
 import { JOBS_FRAMEWORK_NAME, labelsOfUsers } from '../../protocol/job-identity.js';
-import { launchMsIn, upgradeInstance, upgradeJob } from '../../protocol/legacy-text.js';
+import { launchMsIn } from '../../protocol/launch-time.js';
 import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
@@ -19,7 +19,6 @@ import {
   setSilent,
 } from './instances.js';
 import { addJob } from './lifecycle.js';
-import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
@@ -140,7 +139,6 @@ export function createController(options: ControllerOptions): ControllerState {
     recording: new Set(),
   };
   for (const entry of entries) recoverJob(state, entry);
-  for (const job of state.jobs.values()) migrateInputs(state, job);
   state.driver = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
   return state;
@@ -163,13 +161,13 @@ export function adoptFramework(state: ControllerState): void {
 }
 
 export function recoverJob(state: ControllerState, entry: JobEntry): void {
-  const stored = upgradeJob(migratedJob(entry));
+  const stored = entry.job;
   const { spec, stopped, onTrial } = stored;
   // The clock of a former leader may have been ahead, and tasks that are older than their job count as another job's.
   const createdMs = Math.min(stored.createdMs, state.nowMs);
   const job = addJob(state, { ...stored, createdMs, changedMs: Math.min(stored.changedMs, state.nowMs) });
   job.storedVersions = [...entry.versions.values()].sort((a, b) => b.revision - a.revision);
-  job.versions = [...job.storedVersions, ...migratedVersions(entry.job)];
+  job.versions = job.storedVersions;
   const instances = [...entry.instances.values()];
   const launched = instances.filter((one) => one.state === 'LAUNCHED' && one.stopping !== true);
   if (spec.everyAgent === true) {
@@ -203,7 +201,8 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const { spec } = job.stored;
   const { index, revision = job.stored.revision, taskId, agentId } = stored;
   const { failures: backoffs = 0, totalFailures: failures = backoffs, retries = 0 } = stored;
-  const { message = '', ended = null, exitCode, signal, failedWith } = upgradeInstance(stored);
+  const { message = '', ended = null, signal, failedWith } = stored;
+  const exitCode = stored.exitCode ?? (stored.state === 'SUCCEEDED' ? 0 : undefined);
   // A clock that was ahead may have dated the retry.
   const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + restartDelayMs(backoffs));
   const isSurplus = !isWanted(job, index) && stored.healthy === true && isService(spec) && job.stored.stopped !== true;
@@ -224,7 +223,6 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
 
-  // The registry has the format of the releases, in which only the id has this time.
   const launchMs = launchMsIn(taskId);
   state.lastNumber = Math.max(state.lastNumber, launchMs);
 

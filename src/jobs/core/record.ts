@@ -1,5 +1,4 @@
 /** What the registry stores of jobs and instances, and the writes of it. */
-import { storableInstance, storableJob } from '../../protocol/legacy-text.js';
 import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import type { Continuation } from './continuation.js';
@@ -17,7 +16,7 @@ import type { ControllerState, Instance, Job } from './state.js';
 export function recordOf(instance: Instance): StoredInstance {
   const { index, phase, revision, task, backoffs, failures, retries, message } = instance;
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
-  const { exitCode = 0, signal } = instance.exit;
+  const { exitCode, signal } = instance.exit;
 
   // This runs twice for each instance of an array. Spreads are slow in Node 20, and so is sorting for the registry.
   const stored: StoredInstance = { index, state: task === null ? state : 'LAUNCHED', revision };
@@ -39,13 +38,13 @@ export function recordOf(instance: Instance): StoredInstance {
   if (failures !== backoffs) stored.totalFailures = failures;
   if (instance.ended !== null) stored.ended = instance.ended;
   if (instance.isCancelled) stored.cancelled = true;
-  if (exitCode !== 0) stored.exitCode = exitCode;
+  if (exitCode !== undefined && stored.state !== 'SUCCEEDED') stored.exitCode = exitCode;
   if (signal !== undefined) stored.signal = signal;
   if (instance.size !== null) stored.size = instance.size;
   if (instance.isUnmet) stored.unmet = true;
   if (instance.failedWith !== null) stored.failedWith = instance.failedWith;
   if (instance.silent !== null) stored.silent = instance.silent;
-  return storableInstance(stored);
+  return stored;
 }
 
 /** Collects the changes since the last write. */
@@ -63,7 +62,7 @@ function takeOperations(state: ControllerState): JobOperation[] {
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
   for (const job of changedJobs) {
     const { stored, versions, storedVersions } = job;
-    operations.push({ type: 'SET_JOB', job: storableJob(stored) });
+    operations.push({ type: 'SET_JOB', job: stored });
     const added = versions.filter((one) => !storedVersions.includes(one));
     const removed = storedVersions.filter((one) => !versions.includes(one)).map(({ revision }) => revision);
     job.storedVersions = versions;

@@ -7,7 +7,7 @@
 import { call } from '../../framework/driver/core/calls.js';
 import { outcomeOf } from '../../framework/task/core/outcome.js';
 import type { OutageStage } from '../../master/core/agents/outage.js';
-import { launchMsIn } from '../../protocol/legacy-text.js';
+import { launchMsIn } from '../../protocol/launch-time.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentList } from './agent-watch.js';

@@ -5,7 +5,7 @@
  */
 import { defined } from '../../base/defined.js';
 import type { InstanceView, JobView } from '../../protocol/job-responses.js';
-import { launchMsIn } from '../../protocol/legacy-text.js';
+import { launchMsIn } from '../../protocol/launch-time.js';
 import { rangeTaskOf } from '../../protocol/messages/ranges.js';
 import type { FoundJob } from './found-job.js';
 import type { JobControllers } from './job-controllers.js';

@@ -135,13 +135,6 @@ export type MasterEvent =
        * no purpose, or if the peer authenticated without a certificate.
        */
       readonly purposes?: readonly Purpose[];
-      /** True if the peer has protocol version 1 or 2; absent for later versions. */
-      readonly isOlder?: boolean;
-      /**
-       * True if the peer has protocol version 4 or lower. Such an agent ignores the FrameworkInfo in a launch message
-       * if it already has a copy. So the master must send these agents every FrameworkInfo update.
-       */
-      readonly keepsFrameworkInfo?: boolean;
     }
   /**
    * Launched tasks could not be sent to their agent: the message exceeds the frame size limit or the agent's version

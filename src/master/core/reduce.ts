@@ -177,8 +177,6 @@ function newLink(id: LinkId, remote: string): LinkRecord {
     owner: null,
     principal: null,
     isAuthenticated: false,
-    isOlder: false,
-    keepsFrameworkInfo: false,
   };
 }
 
@@ -187,8 +185,6 @@ function linkAuthenticated(state: MasterState, event: Extract<MasterEvent, { typ
   if (link === undefined) return;
   link.principal = event.principal;
   link.purposes = event.purposes;
-  link.isOlder = event.isOlder ?? false;
-  link.keepsFrameworkInfo = event.keepsFrameworkInfo ?? false;
   link.isAuthenticated = true;
 }
 

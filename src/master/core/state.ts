@@ -140,7 +140,7 @@ export interface Agent {
   ip: string;
   /** The version of Mesos with which the agent is compatible. */
   version: string;
-  /** The release of mete that the agent runs; undefined for older releases, and for agents other than mete's. */
+  /** The release of mete that the agent runs; undefined for agents other than mete's. */
   release: string | undefined;
   /** The devices, such as GPUs, that the agent has reported since it last registered. */
   devices?: readonly DeviceReport[] | undefined;
@@ -183,8 +183,6 @@ export interface Agent {
   pinged: boolean;
   /** The number of unanswered pings on the agent's current connection. */
   openPings: number;
-  /** Whether the agent identifies its work directory with tokens (agents/identity.ts). Agents before 0.4.0 do not. */
-  hasTokens: boolean;
   /** Computed on first use. Reset it to null when `info` or `ip` changes. */
   offerFields: AgentFields | null;
   /** The resources of the latest decline in the agent's rotation (flow/rotations.ts). */

@@ -8,7 +8,6 @@ import { AGENT_CALLS } from '../../protocol/messages/agent.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
 import { SCHEDULER_CALLS } from '../../protocol/messages/scheduler.js';
-import { commonVersion } from '../../protocol/versions.js';
 import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
 import type { PushResult } from '../../platform/runner/runner.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
@@ -148,16 +147,7 @@ export function createLinks(
   return links;
 }
 
-/** Peers up to this protocol version count as older; see `LinkRecord.isOlder`. */
-const LAST_OLDER_VERSION = 2;
-
-/** See `LinkRecord.keepsFrameworkInfo`. */
-const LAST_VERSION_KEEPING_INFO = 4;
-
-type AuthenticatedPeer = Pick<
-  Extract<MasterEvent, { type: 'LinkAuthenticated' }>,
-  'isOlder' | 'keepsFrameworkInfo' | 'purposes'
->;
+type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'purposes'>;
 
 /** Accepts connections, both native and of the v1 API. */
 export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, runner: MasterRunner): LinkAcceptors {
@@ -171,15 +161,10 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       opened(id, link);
-      const version = commonVersion(link.protocolVersion);
-      const age = {
-        ...(version <= LAST_OLDER_VERSION ? { isOlder: true } : {}),
-        ...(version <= LAST_VERSION_KEEPING_INFO ? { keepsFrameworkInfo: true } : {}),
-      };
       return guard(handlers, (subject, purposes) => {
         const stated = purposes === undefined ? {} : { purposes };
-        if (typeof subject === 'string') authenticated(id, subject, { ...age, ...stated });
-        else authenticated(id, subject?.claims['sub'] ?? null, { ...age, purposes: ['user'] });
+        if (typeof subject === 'string') authenticated(id, subject, stated);
+        else authenticated(id, subject?.claims['sub'] ?? null, { purposes: ['user'] });
       });
     },
     open(link, principal) {

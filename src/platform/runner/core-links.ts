@@ -20,9 +20,7 @@ import {
   type Peer,
 } from '../../protocol/codec/codec.js';
 import { countRows, intoRows, type WithColumns } from '../../protocol/codec/columns.js';
-import { FIELDS_VERSION, upgradeMessage } from '../../protocol/legacy-text.js';
 import type { Message, MessageType } from '../../protocol/messages/messages.js';
-import { commonVersion } from '../../protocol/versions.js';
 import { SendBuffers } from './send-buffers.js';
 import { type Queued, ReceiveQueue } from './receive-queue.js';
 import type { PushResult } from './runner.js';
@@ -286,7 +284,6 @@ export class CoreLinks<M extends Message> {
       return;
     }
     const at = options.now();
-    const lacksFields = commonVersion(link.protocolVersion) < FIELDS_VERSION;
     for (const message of messages) {
       if (message.type === 'INVALID') {
         if (options.accepts.has(message.messageType) && options.onInvalid?.(id, message) === true) continue;
@@ -298,8 +295,7 @@ export class CoreLinks<M extends Message> {
         return;
       }
       counters.messagesIn += 1 + (message.more?.taskIds.length ?? 0);
-      const current = lacksFields ? upgradeMessage(message) : message;
-      if (options.push({ type: 'MessageReceived', at, link: id, message: current as M }) === 'refused') {
+      if (options.push({ type: 'MessageReceived', at, link: id, message: message as M }) === 'refused') {
         this.rejectFrame(id, link, overloaded());
         return;
       }

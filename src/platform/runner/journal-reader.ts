@@ -5,6 +5,7 @@
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { crc32 } from '../../base/crc32.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { migrateEvent } from '../../protocol/stored/migrations/journal.js';
 import { readAt } from '../system/files.js';
 import {
   FRAME_HEAD_BYTES,
@@ -63,13 +64,15 @@ export function openJournal<Event>(path: string): JournalReader<Event> {
     throw invalid(path, reason, 'replay it with the version of mete that wrote it');
   }
   const start = first.end;
+  const isEarlier = header.version < JOURNAL_VERSION;
   function* turns(): Generator<readonly Event[], TornTail | null> {
     let at = start;
     while (at < sizeBytes) {
       const frame = readFrame(file, at, sizeBytes);
       if ('torn' in frame) return { atByte: at, bytes: sizeBytes - at, reason: frame.torn };
       at = frame.end;
-      yield unpackValue(frame.payload) as Event[];
+      const events = unpackValue(frame.payload) as Event[];
+      yield isEarlier ? events.map(migrateEvent) : events;
     }
     return null;
   }

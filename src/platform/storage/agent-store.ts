@@ -28,11 +28,8 @@ import { loadLmdb } from './lmdb-package.js';
 export const AGENT_STORE_FILE = 'agent.mdb';
 
 const FORM_KEY = 'form';
-/**
- * Format version of a new file. Code that stores records elsewhere raises it, so that older versions do not ignore
- * those records.
- */
-const FIRST_FORM = 1;
+/** The format version of a new file, until the caller has created the other files of the checkpoint. */
+export const NEW_FORM = 1;
 const CHECKSUM_BYTES = 4;
 /** For the pages that a commit copies, apart from its values. */
 const COMMIT_BYTES = 48 << 10;
@@ -119,7 +116,7 @@ async function create(path: string): Promise<void> {
   }
   const database = openDatabase(fresh);
   try {
-    await commit(fresh, database, [{ key: FORM_KEY, record: { type: 'FORM', form: FIRST_FORM } }]);
+    await commit(fresh, database, [{ key: FORM_KEY, record: { type: 'FORM', form: NEW_FORM } }]);
   } finally {
     await database.close();
   }

@@ -13,7 +13,7 @@ import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { timerMs } from '../../base/duration.js';
 import { errorHeader } from '../../protocol/error-header.js';
-import { PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
 import { Connections } from './connections.js';
 import { answerRaw, maxBodyBytesOf, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
 import { LinkEnd } from './link-end.js';
@@ -244,6 +244,13 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
       return answerRaw(socket, 404, `WebSocket connections are accepted on ${LINK_PATH}`);
     }
     if (message.headers.origin !== undefined) return answerRaw(socket, 403, NO_PAGES);
+    const protocolVersion = versionIn(message);
+    const outdated = versionRefusal(protocolVersion);
+    if (outdated !== null) {
+      options.onRefused?.(remoteOf(socket), outdated);
+      options.onOutdated?.(protocolVersion);
+      return answerRaw(socket, 426, outdated);
+    }
     if (watch.links.size >= limits.maxLinks) return answerRaw(socket, 503, 'too many connections');
     if (nativePort !== null && message.headers[NATIVE_HEADER] !== undefined) {
       const ticket = admission === undefined ? {} : { [TICKET_HEADER]: admission.issue() };
@@ -252,7 +259,7 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
     }
     const isUnauthenticated = needsToken || (admission !== undefined && certificate === undefined);
     const admitsLater = isUnauthenticated ? onAdmitted : undefined;
-    const peer = { protocolVersion: versionIn(message), certificate, needsToken, isClient: false };
+    const peer = { protocolVersion, certificate, needsToken, isClient: false };
     const open = linkOpener(options, socket, peer, admitsLater);
     upgrader.handleUpgrade(message, socket, head, (ws) => {
       if (!isUnauthenticated) onAdmitted();

@@ -43,9 +43,6 @@ export function createLinkAuthenticator(options: LinkAuthenticatorOptions): Link
   return (inner, authenticated) => new AuthenticatedLink({ ...options, derivationOf }, inner, authenticated);
 }
 
-/** The first protocol version whose clients can use a derivation. */
-const DERIVATION_VERSION = 3;
-
 /** Maximum length of a principal, which is logged if its authentication fails. */
 const PRINCIPAL_LENGTH = 1000;
 
@@ -129,9 +126,6 @@ class AuthenticatedLink implements LinkHandlers {
     if (credentials.size === 0) return this.refuse(link, 'the server has no credentials: start it with --credentials');
     if (this.isDelayed(link, principal)) return;
     const derivation = this.options.derivationOf(principal)?.text;
-    if (derivation !== undefined && commonVersion(link.protocolVersion) < DERIVATION_VERSION) {
-      return this.refuse(link, 'the server has only hashes of secrets, which needs a newer release of mete');
-    }
     const exchanged = { clientNonce: nonce, serverNonce: newNonce(), principal };
     const timer = startTimer(() => this.refuse(link, 'authentication timed out'), timeoutMs);
     this.pending = { exchanged, timer };

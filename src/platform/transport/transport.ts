@@ -126,6 +126,8 @@ export interface ListenOptions {
   readonly isOwnToken?: (token: string) => boolean;
   /** A TLS handshake failed or a certificate was rejected. */
   readonly onRefused?: (remote: string, reason: string) => void;
+  /** A peer was refused because its protocol version is too old. */
+  readonly onOutdated?: (version: number) => void;
 }
 
 export interface Listener {

@@ -12,7 +12,7 @@
  */
 import type { HttpResponse, TemplatedApp, WebSocket } from 'uWebSockets.js';
 import { sleep } from '../../base/wait.js';
-import { announcedVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { announcedVersion, PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
 import { NO_PAGES } from './exchange-text.js';
 import { LinkEnd, ownCopy, type Wire } from './link-end.js';
 import { loadUwsLibrary, type Uws } from './load-uws.js';
@@ -121,6 +121,8 @@ function serveLinks(
       }
       const key = request.getHeader('sec-websocket-key');
       const protocolVersion = announcedVersion(request.getHeader(VERSION_HEADER));
+      const outdated = versionRefusal(protocolVersion);
+      if (outdated !== null) return refuse(response, '426 Upgrade Required', outdated);
       onUpgraded();
       response.writeStatus('101 Switching Protocols').writeHeader(VERSION_HEADER, String(PROTOCOL_VERSION));
       response.upgrade<LinkData>({ link: null, wire: null, protocolVersion }, key, '', '', context);

@@ -11,7 +11,7 @@ import { invalid, MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
-import { PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
 import { explainTls } from '../tls/tls-errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { LinkEnd } from './link-end.js';
@@ -138,6 +138,12 @@ function attempt(
       });
     });
     ws.once('open', () => {
+      const outdated = versionRefusal(version);
+      if (outdated !== null) {
+        ws.terminate();
+        return reject(unreachable(wanted, outdated, undefined, 'docs/operate/upgrade.md has the steps'));
+      }
+
       ws.off('error', fail);
       const watch = new LinkTimeouts(limits, false);
       const wire = wsWire(ws, socket, { protocolVersion: version, isClient: true });
@@ -154,7 +160,7 @@ function attempt(
 
 function refusedError(url: string, { statusCode = 0, headers }: IncomingMessage, text: string): MeteError {
   const reason = `the peer refused: ${statusCode} ${text}`.trim();
-  const facts = factsOfResponse(headers, text);
+  const facts = factsOfResponse(headers);
   return new MeteError('UNREACHABLE', { field: 'url', value: url, reason, hint: RETRY_HINT, facts });
 }
 

@@ -12,6 +12,7 @@ import { Unpackr } from 'msgpackr';
 import { MeteError } from '../../base/errors.js';
 import type { Fields } from '../../base/fields.js';
 import { MAX_KEYS, tooManyKeys } from '../../base/parse-limits.js';
+import { LIMITS } from '../schema/schema.js';
 import {
   addColumns,
   appendRows,
@@ -35,7 +36,7 @@ import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { withoutUnknownFields } from './unknown-fields.js';
 import { checkMessage } from '../schema/validate.js';
-import { commonVersion, limitsAt, PROTOCOL_VERSION } from '../versions.js';
+import { commonVersion, PROTOCOL_VERSION } from '../versions.js';
 import { compileWrites, type Write } from './write-compiler.js';
 
 /** Maximum number of values (texts, numbers, lists, objects …) and record definitions in a frame. */
@@ -106,9 +107,6 @@ export function encodeFrame(messages: readonly Message[], version = PROTOCOL_VER
   return writer.end();
 }
 
-/** The first protocol version whose peers understand all kinds of columns. */
-const COLUMNS_VERSION = 5;
-
 /** A frame with columns (columns.ts); null if there are none, if it would exceed a limit, or must be converted. */
 function encodeColumns(messages: readonly WithColumns<Message>[], version: number): Uint8Array | null {
   const joined = intoColumns(messages);
@@ -133,9 +131,6 @@ function encodeColumns(messages: readonly WithColumns<Message>[], version: numbe
   const frame = writer.end();
   return frame.length <= FRAME_VALUES_BYTES ? frame : null;
 }
-
-/** The first protocol version whose peers understand repeated values. */
-const REPEATS_VERSION = 2;
 
 /** A longer frame with several messages is split, so that it stays within the limits of transports. */
 const FRAME_BYTES = 4 * 2 ** 20;
@@ -168,7 +163,7 @@ export interface Peer {
 /** Encodes messages as frames, in order; a single long message gets its own frame. Throws like `encodeFrame`. */
 export function encodeFrames(given: readonly WithColumns<Message>[], peer: Peer = {}): Uint8Array[] {
   const version = commonVersion(peer.protocolVersion);
-  const frame = version >= COLUMNS_VERSION ? encodeColumns(given, version) : null;
+  const frame = encodeColumns(given, version);
   if (frame !== null) return [frame];
   const { onLong = ({ message }) => message, onUnreadable = () => undefined } = peer;
   const messages = intoRows(given);
@@ -184,10 +179,10 @@ export function encodeFrames(given: readonly WithColumns<Message>[], peer: Peer 
 }
 
 function framesOf(messages: readonly Message[], version: number, onLong: NonNullable<Peer['onLong']>): Uint8Array[] {
-  const frame = encodeFrame(messages, version, version >= REPEATS_VERSION);
+  const frame = encodeFrame(messages, version, true);
   const bytes = frame.length;
   if (bytes <= FRAME_VALUES_BYTES) return [frame];
-  const reason = messages.length > 1 && bytes > FRAME_BYTES ? '' : frameFault(frame, limitsAt(version).frameBytes);
+  const reason = messages.length > 1 && bytes > FRAME_BYTES ? '' : frameFault(frame);
   if (reason === null) return [frame];
   if (messages.length === 1) {
     const instead = onLong({ message: messages[0]!, bytes, reason });
@@ -198,7 +193,8 @@ function framesOf(messages: readonly Message[], version: number, onLong: NonNull
 }
 
 /** Why the receiver would reject a frame; null if it is valid. */
-function frameFault(frame: Uint8Array, mostBytes: number): string | null {
+function frameFault(frame: Uint8Array): string | null {
+  const mostBytes = LIMITS.frameBytes;
   if (frame.length > mostBytes) return `it has ${frame.length} bytes, and the receiver accepts at most ${mostBytes}`;
   const { values } = countFrame(frame);
   if (values <= FRAME_LIMITS.values) return null;

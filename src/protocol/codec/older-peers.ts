@@ -38,22 +38,15 @@ function dialectAt(version: number): Dialect {
   return dialect;
 }
 
-/** Whether a node of an older version has all words and limits of the current one, in the fields that it knows. */
+/** Whether a node of an older version has all words of the current one, in the fields that it knows. */
 function takesAllValues(older: Node, current: Node): boolean {
   switch (older.kind) {
-    case 'text':
-    case 'bytes':
-      return older.maxLength >= (current as typeof older).maxLength;
     case 'word':
       return older.words.length === (current as typeof older).words.length;
-    case 'list': {
-      const { maxLength, item } = current as typeof older;
-      return older.maxLength >= maxLength && takesAllValues(older.item, item);
-    }
-    case 'map': {
-      const { maxKeyLength, maxEntries, value } = current as typeof older;
-      return older.maxKeyLength >= maxKeyLength && older.maxEntries >= maxEntries && takesAllValues(older.value, value);
-    }
+    case 'list':
+      return takesAllValues(older.item, (current as typeof older).item);
+    case 'map':
+      return takesAllValues(older.value, (current as typeof older).value);
     case 'object': {
       const fields = new Map((current as typeof older).fields.map(({ name, node }) => [name, node]));
       return older.fields.every(({ name, node }) => takesAllValues(node, fields.get(name)!));

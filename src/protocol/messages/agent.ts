@@ -28,23 +28,21 @@ import { drainConfig } from './operator-shapes.js';
 import { message } from './scheduler.js';
 
 const capabilities = optional(list(text('Name.'), 'Capabilities of the agent; unknown ones are ignored.'));
-const defaultUsers = since(
-  3,
-  optional(list(text('Name.'), 'Users that may run tasks that would run as root without naming it, the best first.')),
+const defaultUsers = optional(
+  list(text('Name.'), 'Users that may run tasks that would run as root without naming it, the best first.'),
 );
-const defaultUser = since(3, optional(text('The one of these users that the ACLs permit; absent: the first.')));
-const advertisedIp = since(3, optional(text('Address of the agent, if it was set; absent: that of the connection.')));
-const agentKey = since(
-  3,
-  optional(bytes('With this key, the master signs tokens of operators who read from the agent; new after each start.')),
+const defaultUser = optional(text('The one of these users that the ACLs permit; absent: the first.'));
+const advertisedIp = optional(text('Address of the agent, if it was set; absent: that of the connection.'));
+const agentKey = optional(
+  bytes('With this key, the master signs tokens of operators who read from the agent; new after each start.'),
 );
 /** The resources of `agentInfo` without lost devices; absent: none is lost. */
-const workingResources = since(4, optional(resourceList));
-const hasDiskPressure = since(6, optional(flag('Its disk is nearly full, so it must not be offered.')));
-const release = since(3, optional(text('Release of mete that the agent runs.')));
-const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everything is allowed.')));
-const fullAcls = since(5, optional(text('Replaces `acls`; it also has the lists that older agents reject.')));
-const revoked = since(5, optional(longList(text('Id of a certificate.'), 'Revoked certificates.')));
+const workingResources = optional(resourceList);
+const hasDiskPressure = optional(flag('Its disk is nearly full, so it must not be offered.'));
+const release = optional(text('Release of mete that the agent runs.'));
+const acls = optional(text('ACLs of the cluster in JSON; absent: everything is allowed.'));
+const fullAcls = optional(text('Replaces `acls`; it also has the lists that older agents reject.'));
+const revoked = optional(longList(text('Id of a certificate.'), 'Revoked certificates.'));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
 
 /** Tells a work directory from its copies; see docs/internals/agent-identity.md. */
@@ -78,9 +76,9 @@ export const MAX_COMPLETED_TASKS = 2000;
 export const reportedTask = object(
   {
     ...task.properties,
-    launchedMs: since(3, optional(number('When the agent received the task, in milliseconds since 1970.'))),
-    endedMs: since(3, optional(number('When it ended, in milliseconds since 1970.'))),
-    limitMs: since(3, optional(number('Its `max_completion_time` in milliseconds.'))),
+    launchedMs: optional(number('When the agent received the task, in milliseconds since 1970.')),
+    endedMs: optional(number('When it ended, in milliseconds since 1970.')),
+    limitMs: optional(number('Its `max_completion_time` in milliseconds.')),
   },
   'A task as an agent reports it to a master.',
 );
@@ -128,7 +126,7 @@ export const AGENT_CALLS = {
     agentKey,
     workingResources,
     hasDiskPressure,
-    lineage: since(7, optional(lineage)),
+    lineage: optional(lineage),
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -143,20 +141,20 @@ export const AGENT_CALLS = {
     operations: optional(list(agentOperation, 'Operations whose status is not acknowledged.')),
     resourceVersion,
     drainConfig: optional(drainConfig),
-    isRenamed: since(7, optional(flag('Its hostname has changed since its last registration.'))),
+    isRenamed: optional(flag('Its hostname has changed since its last registration.')),
     defaultUsers,
     advertisedIp,
     agentKey,
     workingResources,
     hasDiskPressure,
-    lineage: since(7, optional(lineage)),
+    lineage: optional(lineage),
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
   UPDATE_AGENT: message('UPDATE_AGENT', 'The resources, devices or disk pressure of the agent have changed.', {
     agentId,
     totalResources: optional(resourceList),
     oversubscribedResources: optional(resourceList),
-    devices: since(4, optional(list(deviceReport, 'All its devices; absent: unchanged.'))),
+    devices: optional(list(deviceReport, 'All its devices; absent: unchanged.')),
     resourceVersion,
     hasDiskPressure,
   }),
@@ -178,14 +176,11 @@ export const AGENT_CALLS = {
     agentId,
     operation: agentOperation,
   }),
-  PONG: message('PONG', 'Response to PING.', { lineage: since(7, optional(lineage)) }),
-  COMPLETED_TASKS: since(
-    3,
-    message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {
-      frameworks: list(frameworkInfo, 'Frameworks of the tasks.'),
-      tasks: list(reportedTask, 'The latest completed tasks, with their first and last status.'),
-    }),
-  ),
+  PONG: message('PONG', 'Response to PING.', { lineage: optional(lineage) }),
+  COMPLETED_TASKS: message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {
+    frameworks: list(frameworkInfo, 'Frameworks of the tasks.'),
+    tasks: list(reportedTask, 'The latest completed tasks, with their first and last status.'),
+  }),
 } as const;
 
 /** Master to agent. */
@@ -236,7 +231,7 @@ export const AGENT_EVENTS = {
     frameworkId,
     taskId,
     killPolicy: optional(killPolicy),
-    preemption: since(3, optional(text('The task is preempted; the message for its terminal status.'))),
+    preemption: optional(text('The task is preempted; the message for its terminal status.')),
   }),
   SHUTDOWN_EXECUTOR: message('SHUTDOWN_EXECUTOR', 'Shut down an executor.', { frameworkId, executorId }),
   SHUTDOWN_FRAMEWORK: message('SHUTDOWN_FRAMEWORK', 'Shut down all executors of a framework.', { frameworkId }),
@@ -268,23 +263,14 @@ export const AGENT_EVENTS = {
   DRAIN: message('DRAIN', 'Drain: kill all tasks within the grace period, and start no new ones.', {
     config: drainConfig,
   }),
-  LIST_COMPLETED_TASKS: since(
-    3,
-    message('LIST_COMPLETED_TASKS', 'A new master requests the completed tasks.', {
-      limit: integer('Maximum number of tasks.'),
-    }),
-  ),
-  UPDATE_ACCESS: since(
-    5,
-    message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, fullAcls, revoked }),
-  ),
-  AGENT_CONFLICT: since(
-    7,
-    message('AGENT_CONFLICT', 'The id of the agent belongs to another work directory.', {
-      agentId,
-      action: oneOf(['WAIT', 'RENOUNCE'], 'Retry until an operator decides, or give up id, tasks and volumes.'),
-    }),
-  ),
+  LIST_COMPLETED_TASKS: message('LIST_COMPLETED_TASKS', 'A new master requests the completed tasks.', {
+    limit: integer('Maximum number of tasks.'),
+  }),
+  UPDATE_ACCESS: message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, fullAcls, revoked }),
+  AGENT_CONFLICT: message('AGENT_CONFLICT', 'The id of the agent belongs to another work directory.', {
+    agentId,
+    action: oneOf(['WAIT', 'RENOUNCE'], 'Retry until an operator decides, or give up id, tasks and volumes.'),
+  }),
   MESSAGE_ACKNOWLEDGEMENT: since(
     11,
     message('MESSAGE_ACKNOWLEDGEMENT', 'The master has forwarded or dropped an EXECUTOR_TO_FRAMEWORK.', {

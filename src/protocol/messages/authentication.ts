@@ -2,7 +2,7 @@
  * Authentication of a connection, before any other message: by a shared secret that is never sent (both sides send a
  * nonce and prove the secret by an HMAC), or by a token. It replaces the CRAM-MD5 messages of Mesos.
  */
-import { bytes, optional, since, text } from '../schema/schema.js';
+import { bytes, optional, text } from '../schema/schema.js';
 import { message } from './scheduler.js';
 
 export const AUTHENTICATION_CALLS = {
@@ -22,11 +22,8 @@ export const AUTHENTICATION_CALLS = {
 export const AUTHENTICATION_EVENTS = {
   AUTHENTICATION_CHALLENGE: message('AUTHENTICATION_CHALLENGE', 'Challenge, to be answered with a proof.', {
     nonce: bytes('32 random bytes.'),
-    derivation: since(
-      3,
-      optional(
-        text('How to derive the keys for the proofs, as `$scrypt$ln=15,r=8,p=1$SALT`, if the server has only a hash.'),
-      ),
+    derivation: optional(
+      text('How to derive the keys for the proofs, as `$scrypt$ln=15,r=8,p=1$SALT`, if the server has only a hash.'),
     ),
   }),
   AUTHENTICATED: message('AUTHENTICATED', 'Authentication succeeded.', {

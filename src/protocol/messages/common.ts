@@ -14,7 +14,6 @@ import {
   optional,
   presence,
   resourceProviderId,
-  since,
   text,
   timeMs,
 } from '../schema/schema.js';
@@ -179,7 +178,7 @@ export const environment = object(
           name: text('Name.'),
           type: optional(oneOf(['UNKNOWN', 'VALUE', 'SECRET'], 'Which field is set.', { default: 'VALUE' })),
           value: optional(text('Value.')),
-          secret: since(2, optional(secret)),
+          secret: optional(secret),
         },
         'A variable.',
       ),

@@ -1,7 +1,7 @@
 /** Containers, checks and discovery: Mesos' v1 messages of the same names. */
 import type { Type } from 'typebox';
 import { commandInfo, labels } from './common.js';
-import { containerId, flag, integer, list, number, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { containerId, flag, integer, list, number, object, oneOf, optional, text } from '../schema/schema.js';
 import { linuxSecurity, rlimitInfo } from './linux.js';
 import { secret } from './secret.js';
 
@@ -13,7 +13,7 @@ export const image = object(
     appc: optional(object({ name: text('Name.'), id: optional(text('Id.')), labels: optional(labels) }, 'Appc image.')),
     docker: optional(
       object(
-        { name: text('Name and tag.'), config: since(2, optional(secret)) },
+        { name: text('Name and tag.'), config: optional(secret) },
         'Docker image. The config is a Docker config file with credentials of registries.',
       ),
     ),
@@ -51,7 +51,7 @@ export const volume = object(
     containerPath: text('Path in the container.'),
     hostPath: optional(text('Path on the agent.')),
     image: optional(image),
-    source: since(2, optional(volumeSource)),
+    source: optional(volumeSource),
   },
   'A directory in a container.',
 );
@@ -124,8 +124,8 @@ export const containerInfo = object(
         'Linux settings.',
       ),
     ),
-    rlimitInfo: since(2, optional(rlimitInfo)),
-    ttyInfo: since(2, optional(ttyInfo)),
+    rlimitInfo: optional(rlimitInfo),
+    ttyInfo: optional(ttyInfo),
   },
   'A container.',
 );

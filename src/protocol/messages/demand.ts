@@ -14,7 +14,6 @@ import {
   number,
   object,
   optional,
-  since,
   taskId,
   text,
 } from '../schema/schema.js';
@@ -26,19 +25,16 @@ const requestFields = {
   agentId: optional(agentId),
   gang: optional(flag('All of these tasks are launched together, or none.')),
   near: optional(text('With gang: all on agents with the same value of this attribute, such as `rack`.')),
-  priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
-  durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
-  id: since(3, optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.'))),
-  name: since(3, optional(text('The work that waits, such as a job. The statuses of preempted tasks name it.'))),
+  priority: optional(integer('Within the role; the highest first. Default 0.')),
+  durationMs: optional(durationMs('A task takes at most so long; it is killed then.', 'duration')),
+  id: optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.')),
+  name: optional(text('The work that waits, such as a job. The statuses of preempted tasks name it.')),
 };
 
 export const demandRequest = object(
   {
     ...requestFields,
-    atMost: since(
-      10,
-      optional(flag('Fewer tasks may be needed. It gets the same offers, but is not counted as waiting tasks.')),
-    ),
+    atMost: optional(flag('Fewer tasks may be needed. It gets the same offers, but is not counted as waiting tasks.')),
   },
   'Equal tasks that a framework waits for. Ranges and sets, such as ports, count by the number of their items.',
 );
@@ -74,7 +70,7 @@ const queuedRequest = object(
     running: optional(integer('Number of its tasks that run.')),
     service: optional(flag('Its tasks never end. They come first in their priority, and are spread over the agents.')),
     limited: optional(flag('More tasks wait for running ones to end. A place is held while `running` counts it.')),
-    movesLimits: since(5, optional(flag('Only for jobs: `durationMs` replaces the time limit of its running tasks.'))),
+    movesLimits: optional(flag('Only for jobs: `durationMs` replaces the time limit of its running tasks.')),
     maxPerAgent: optional(integer('At most so many of its tasks run on one agent.')),
     runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
     keptOn: agents('For each entry, the resources of one task are held on that agent.'),
@@ -83,17 +79,14 @@ const queuedRequest = object(
       'Like `avoided`, oldest first. If no other agent could run a task, the older ones are used. For a service, they only break ties.',
     ),
     excluded: agents('Not used.'),
-    layout: since(5, optional(layout)),
-    surplus: since(5, optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.'))),
-    ports: since(5, optional(list(integer('Port.'), 'The numbers that some ports of each task must have.'))),
-    gpuModel: since(5, optional(text('Of the GPUs of an agent, only those of this model count.'))),
-    keptFor: since(
-      7,
-      optional(list(taskId, 'The ended task of each entry of `keptOn`; the master knows its place best.')),
-    ),
-    runningTasks: since(7, optional(list(taskId, 'With `keptFor`: the tasks that leave a place when they end.'))),
-    nice: since(7, optional(integer('Among the requests of its user and priority, a lower value comes first.'))),
-    protected: since(7, optional(flag('Its tasks cannot be preempted from their start on.'))),
+    layout: optional(layout),
+    surplus: optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.')),
+    ports: optional(list(integer('Port.'), 'The numbers that some ports of each task must have.')),
+    gpuModel: optional(text('Of the GPUs of an agent, only those of this model count.')),
+    keptFor: optional(list(taskId, 'The ended task of each entry of `keptOn`; the master knows its place best.')),
+    runningTasks: optional(list(taskId, 'With `keptFor`: the tasks that leave a place when they end.')),
+    nice: optional(integer('Among the requests of its user and priority, a lower value comes first.')),
+    protected: optional(flag('Its tasks cannot be preempted from their start on.')),
   },
   'A request in a queue.',
 );

@@ -9,7 +9,6 @@ import {
   list,
   object,
   optional,
-  since,
   taskId,
   text,
 } from '../schema/schema.js';
@@ -45,7 +44,7 @@ export const EXECUTOR_EVENTS = {
   EXECUTOR_KILL: message('EXECUTOR_KILL', 'Kill a task (KILL in v1).', {
     taskId,
     killPolicy: optional(killPolicy),
-    preempted: since(4, optional(flag('It is preempted, and has asked for a warning.', { native: true }))),
+    preempted: optional(flag('It is preempted, and has asked for a warning.', { native: true })),
   }),
   ACKNOWLEDGED: message('ACKNOWLEDGED', 'The agent stored a status update.', { taskId, uuid: bytes('Of the status.') }),
   FRAMEWORK_MESSAGE: message('FRAMEWORK_MESSAGE', 'Data from the framework (MESSAGE in v1).', {

@@ -12,7 +12,6 @@ import {
   object,
   oneOf,
   optional,
-  since,
   text,
 } from '../schema/schema.js';
 
@@ -106,8 +105,8 @@ export const frameworkInfo = object(
     ),
     labels: optional(labels),
     offerFilters: optional(offerFilters),
-    runsJobs: since(5, optional(flag('It runs the jobs of a principal. Only the master sets it; calls cannot.'))),
-    userIsLogin: since(6, optional(flag('`user` is only a default, which the task user may replace. Only in calls.'))),
+    runsJobs: optional(flag('It runs the jobs of a principal. Only the master sets it; calls cannot.')),
+    userIsLogin: optional(flag('`user` is only a default, which the task user may replace. Only in calls.')),
   },
   'A framework.',
 );

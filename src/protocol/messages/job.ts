@@ -4,7 +4,7 @@
  * in task-spec.ts.
  */
 import type { Type } from 'typebox';
-import { flag, integer, list, map, number, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, oneOf, optional, text } from '../schema/schema.js';
 import { SIGNAL_TARGETS, SIGNALS } from './task-signals.js';
 import { TASK_FIELDS } from './task-spec.js';
 
@@ -94,26 +94,26 @@ export type InstanceCondition = Type.Static<typeof instanceCondition>;
 
 /** Fields for commands that work on shared files (docs/run/batch-jobs.md). */
 const BATCH_FIELDS = {
-  displayName: since(4, optional(text('Any text by which users find the job; other jobs may have the same.'))),
-  script: since(4, optional(text('Instead of `command`: the text of a script. `args` are its arguments.'))),
-  stdout: since(4, optional(text('File for the output, such as `out-%j.log`; default: `stdout` in the sandbox.'))),
-  stderr: since(4, optional(text('File for standard error; default: that of `stdout`.'))),
-  append: since(4, optional(flag('Append to the files of `stdout` and `stderr`; default: truncate them.'))),
-  umask: since(4, optional(text('The mask for the modes of new files, such as `027`; default: that of the agent.'))),
-  envPatterns: since(4, optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.'))),
-  indices: since(4, optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.'))),
-  exclusive: since(4, optional(flag('An instance gets all cpus and GPUs of its agent that services leave.'))),
-  allMemory: since(5, optional(flag('An instance gets all memory of its agent that services leave.'))),
-  tasks: since(5, optional(tasks)),
-  warning: since(4, optional(warning)),
-  hold: since(4, optional(flag('No instance starts until the job is released. A file without it keeps a hold.'))),
-  notBefore: since(4, optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.'))),
-  requeue: since(4, optional(flag('Whether an instance that is preempted or lost starts again; default: true.'))),
-  afterOnce: since(4, optional(flag('With `after`: once it has started, new runs of those jobs do not repeat it.'))),
-  afterInstances: since(5, optional(list(instanceCondition, 'Single instances of other jobs to wait for.'))),
-  stopIfUnmet: since(5, optional(flag('Stop what waits for a job or instance that has ended in another way.'))),
-  firstOnly: since(4, optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.'))),
-  nice: since(7, optional(integer('Among the jobs of one user and priority, the lowest starts first; default: 0.'))),
+  displayName: optional(text('Any text by which users find the job; other jobs may have the same.')),
+  script: optional(text('Instead of `command`: the text of a script. `args` are its arguments.')),
+  stdout: optional(text('File for the output, such as `out-%j.log`; default: `stdout` in the sandbox.')),
+  stderr: optional(text('File for standard error; default: that of `stdout`.')),
+  append: optional(flag('Append to the files of `stdout` and `stderr`; default: truncate them.')),
+  umask: optional(text('The mask for the modes of new files, such as `027`; default: that of the agent.')),
+  envPatterns: optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.')),
+  indices: optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.')),
+  exclusive: optional(flag('An instance gets all cpus and GPUs of its agent that services leave.')),
+  allMemory: optional(flag('An instance gets all memory of its agent that services leave.')),
+  tasks: optional(tasks),
+  warning: optional(warning),
+  hold: optional(flag('No instance starts until the job is released. A file without it keeps a hold.')),
+  notBefore: optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.')),
+  requeue: optional(flag('Whether an instance that is preempted or lost starts again; default: true.')),
+  afterOnce: optional(flag('With `after`: once it has started, new runs of those jobs do not repeat it.')),
+  afterInstances: optional(list(instanceCondition, 'Single instances of other jobs to wait for.')),
+  stopIfUnmet: optional(flag('Stop what waits for a job or instance that has ended in another way.')),
+  firstOnly: optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.')),
+  nice: optional(integer('Among the jobs of one user and priority, the lowest starts first; default: 0.')),
 };
 
 export const jobSpec = object(
@@ -124,11 +124,11 @@ export const jobSpec = object(
       text('[Module](../run/modules.md): built in, or one of `files`. The instance is its driver, `args` its options.'),
     ),
     count: optional(integer('Number of instances, each with an index from 0 in `METE_INDEX`; default: 1.')),
-    parallelism: since(4, optional(integer('At most so many instances run at a time; default: no limit.'))),
-    gang: since(4, optional(flag('All instances start, end and restart together, and are told the addresses of all.'))),
-    near: since(4, optional(text('With `gang`: all on agents with the same value of this attribute, such as `rack`.'))),
-    everyAgent: since(4, optional(flag('Instead of `count`: one instance of the service on each suitable agent.'))),
-    suspend: since(4, optional(flag('Stop the job; false resumes it. Default in a file: it stays as it is.'))),
+    parallelism: optional(integer('At most so many instances run at a time; default: no limit.')),
+    gang: optional(flag('All instances start, end and restart together, and are told the addresses of all.')),
+    near: optional(text('With `gang`: all on agents with the same value of this attribute, such as `rack`.')),
+    everyAgent: optional(flag('Instead of `count`: one instance of the service on each suitable agent.')),
+    suspend: optional(flag('Stop the job; false resumes it. Default in a file: it stays as it is.')),
     restart: optional(
       oneOf(
         RESTART_POLICIES,
@@ -145,7 +145,7 @@ export const jobSpec = object(
     ),
     after: optional(
       map(
-        oneOf(AFTER_STATES, 'How the other job must have ended.', undefined, { started: { since: 4 } }),
+        oneOf(AFTER_STATES, 'How the other job must have ended.'),
         'Jobs to wait for, by name or number: until they have `succeeded`, `failed`, `ended` or `started`.',
       ),
     ),
@@ -162,18 +162,16 @@ export const jobSpec = object(
     shutdownDelay: optional(
       text('Time between leaving the healthy instances and SIGTERM; default: `3secs` for services with ports, else 0.'),
     ),
-    hostPorts: since(4, optional(map(integer('Port.'), 'Fixed numbers of `ports`, by name; agents must offer them.'))),
-    containerPorts: since(
-      4,
-      optional(map(integer('Port.'), 'With an `image`: the ports in a network of its own that `ports` lead to.')),
+    hostPorts: optional(map(integer('Port.'), 'Fixed numbers of `ports`, by name; agents must offer them.')),
+    containerPorts: optional(
+      map(integer('Port.'), 'With an `image`: the ports in a network of its own that `ports` lead to.'),
     ),
-    networks: since(5, optional(list(network, 'With an `image`: its [networks](../run/networks.md).'))),
-    imageHealthCheck: since(5, optional(flag('Whether HEALTHCHECK of the `image` applies; default: true.'))),
-    specificResources: since(
-      5,
-      optional(text('Besides `resources`: reserved amounts and ranges, as `cpus(ads):1;ports:[31000-31001]`.')),
+    networks: optional(list(network, 'With an `image`: its [networks](../run/networks.md).')),
+    imageHealthCheck: optional(flag('Whether HEALTHCHECK of the `image` applies; default: true.')),
+    specificResources: optional(
+      text('Besides `resources`: reserved amounts and ranges, as `cpus(ads):1;ports:[31000-31001]`.'),
     ),
-    volume: since(4, optional(volume)),
+    volume: optional(volume),
     maxPerAgent: optional(integer('At most so many instances run on one agent; default: no limit.')),
     notify: optional(notify),
     ...BATCH_FIELDS,

@@ -1,5 +1,5 @@
 /** Linux security settings of containers: Mesos' v1 messages of the same names. */
-import { integer, list, object, oneOf, optional, since, text, flag } from '../schema/schema.js';
+import { integer, list, object, oneOf, optional, text, flag } from '../schema/schema.js';
 
 /** In the order of the kernel: the number of a capability is its index. */
 export const CAPABILITIES = [
@@ -74,23 +74,20 @@ export const capabilityInfo = object(
 
 /** Fields of LinuxInfo. */
 export const linuxSecurity = {
-  capabilityInfo: since(2, optional(capabilityInfo)),
-  effectiveCapabilities: since(2, optional(capabilityInfo)),
-  boundingCapabilities: since(2, optional(capabilityInfo)),
-  seccomp: since(
-    2,
-    optional(
-      object(
-        {
-          profileName: optional(text('Profile in the directory of the agent.')),
-          unconfined: optional(flag('Run without a seccomp profile.')),
-        },
-        'Filter of system calls.',
-      ),
+  capabilityInfo: optional(capabilityInfo),
+  effectiveCapabilities: optional(capabilityInfo),
+  boundingCapabilities: optional(capabilityInfo),
+  seccomp: optional(
+    object(
+      {
+        profileName: optional(text('Profile in the directory of the agent.')),
+        unconfined: optional(flag('Run without a seccomp profile.')),
+      },
+      'Filter of system calls.',
     ),
   ),
-  ipcMode: since(2, optional(oneOf(['UNKNOWN', 'PRIVATE', 'SHARE_PARENT'], 'IPC namespace and /dev/shm.'))),
-  shmSize: since(2, optional(integer('Size of /dev/shm in MB.'))),
+  ipcMode: optional(oneOf(['UNKNOWN', 'PRIVATE', 'SHARE_PARENT'], 'IPC namespace and /dev/shm.')),
+  shmSize: optional(integer('Size of /dev/shm in MB.')),
 };
 
 export const rlimitInfo = object(

@@ -15,7 +15,6 @@ import {
   operationId,
   optional,
   resourceProviderId,
-  since,
   text,
 } from '../schema/schema.js';
 import { executorInfo, taskInfo } from './task.js';
@@ -48,8 +47,8 @@ const plainOffer = object(
     executorIds: optional(list(executorId, 'Executors of the framework on this agent.')),
     unavailability: optional(unavailability),
     allocationInfo: optional(allocationInfo),
-    gang: since(2, optional(text('Gang: all offers with the same text are accepted in one ACCEPT, or none.'))),
-    request: since(3, optional(text('The `id` of the request with a duration that this offer is for.'))),
+    gang: optional(text('Gang: all offers with the same text are accepted in one ACCEPT, or none.')),
+    request: optional(text('The `id` of the request with a duration that this offer is for.')),
   },
   'An offer: resources of one agent for one framework in one role.',
 );
@@ -63,7 +62,7 @@ export const inverseOffer = object(
     frameworkId,
     agentId: optional(agentId),
     unavailability,
-    resources: since(3, optional(resourceList)),
+    resources: optional(resourceList),
   },
   'An inverse offer: a request to release resources.',
 );

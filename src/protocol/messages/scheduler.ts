@@ -25,7 +25,6 @@ import {
   operationId,
   optional,
   resourceProviderId,
-  since,
   taskId,
   text,
 } from '../schema/schema.js';
@@ -68,7 +67,7 @@ export const resourceRequest = object(
   {
     agentId: optional(agentId),
     resources: optional(resourceList),
-    labels: since(2, optional(labels)),
+    labels: optional(labels),
   },
   'Resources of one task. The labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms` ' +
     'and `id` have the other fields of a DemandRequest.',
@@ -81,7 +80,7 @@ export const SCHEDULER_CALLS = {
     frameworkInfo,
     suppressedRoles: rolesOf,
     offerConstraints: optional(offerConstraints),
-    demand: since(2, optional(demand)),
+    demand: optional(demand),
   }),
   TEARDOWN: message('TEARDOWN', 'Removes the framework: its executors are shut down, its id is never reused.', {}),
   ACCEPT: message('ACCEPT', 'Accepts offers of one agent and role; unused resources are declined with the filters.', {
@@ -103,7 +102,7 @@ export const SCHEDULER_CALLS = {
   }),
   REVIVE: message('REVIVE', 'Removes filters and resumes offers. The demand of the roles is replaced.', {
     roles: rolesOf,
-    demand: since(2, optional(demand)),
+    demand: optional(demand),
   }),
   SUPPRESS: message('SUPPRESS', 'Stops offers until REVIVE.', { roles: rolesOf }),
   KILL: message('KILL', 'Kills a task.', {
@@ -127,7 +126,7 @@ export const SCHEDULER_CALLS = {
   }),
   REQUEST: message('REQUEST', 'States the demand of a framework with the capability DEMAND; of others it is ignored.', {
     requests: list(resourceRequest, 'Requests; none: nothing is wanted.'),
-    queue: since(4, optional(queueChanges)),
+    queue: optional(queueChanges),
   }),
   ACKNOWLEDGE_OPERATION_STATUS: message(
     'ACKNOWLEDGE_OPERATION_STATUS',
@@ -179,24 +178,22 @@ export const SCHEDULER_EVENTS = {
   }),
   ERROR: message('ERROR', 'The master has rejected or ended the subscription.', {
     message: text('Reason.'),
-    facts: since(5, optional(errorFacts)),
+    facts: optional(errorFacts),
   }),
   HEARTBEAT: message('HEARTBEAT', 'Heartbeat.', {
-    othersWait: since(
-      4,
-      optional(
-        flag(
-          `For a framework with the label \`${LEASES_LABEL}\`, when it changes: whether others wait with a stated demand.`,
-          { native: true },
-        ),
+    othersWait: optional(
+      flag(
+        `For a framework with the label \`${LEASES_LABEL}\`, when it changes: whether others wait with a stated demand.`,
+        { native: true },
       ),
     ),
   }),
-  DEMAND_UNMET: since(
-    2,
-    message('DEMAND_UNMET', 'No registered agent can meet these requests. They are kept: suitable agents may join.', {
+  DEMAND_UNMET: message(
+    'DEMAND_UNMET',
+    'No registered agent can meet these requests. They are kept: suitable agents may join.',
+    {
       requests: list(unmetRequest, 'Requests of the stated demand.'),
-    }),
+    },
   ),
 } as const;
 

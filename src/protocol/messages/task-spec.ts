@@ -4,7 +4,7 @@
  * what it means, and check-task.ts beside it which values are valid.
  */
 import type { Type } from 'typebox';
-import { flag, integer, list, map, number, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, oneOf, optional, text } from '../schema/schema.js';
 
 export const HEALTH_CHECK_TYPES = ['http', 'tcp', 'command'] as const;
 
@@ -28,14 +28,11 @@ const file = object(
     text: optional(text('The content, as text.')),
     base64: optional(text('The content, in base64.')),
     url: optional(text('Where it comes from: an HTTP or HTTPS URL, or an absolute path on the agent.')),
-    digest: since(5, optional(text('Its content in the [store](../run/files.md), which `mete` uploads and sets.'))),
-    bytes: since(5, optional(integer('With `digest`: the size of that content, which `mete` sets.'))),
-    unordered: since(
-      5,
-      optional(
-        text(
-          'With `digest`: that of its files without the order of their times, which `mete` sets. Versions are compared by it.',
-        ),
+    digest: optional(text('Its content in the [store](../run/files.md), which `mete` uploads and sets.')),
+    bytes: optional(integer('With `digest`: the size of that content, which `mete` sets.')),
+    unordered: optional(
+      text(
+        'With `digest`: that of its files without the order of their times, which `mete` sets. Versions are compared by it.',
       ),
     ),
     executable: optional(flag('Make it executable.')),
@@ -52,7 +49,7 @@ export const TASK_FIELDS = {
   resources: optional(
     map(number('Amount.'), 'Resources of a task by name; default: 1 for `cpus`, 128 (MB) for `mem`.'),
   ),
-  gpuModel: since(4, optional(text('With `gpus`: words of the model, such as `a100`, or `a100 80gb|h100`.'))),
+  gpuModel: optional(text('With `gpus`: words of the model, such as `a100`, or `a100 80gb|h100`.')),
   ports: optional(
     list(
       text('Name.'),
@@ -63,12 +60,12 @@ export const TASK_FIELDS = {
   secrets: optional(map(text('Name of a secret.'), 'Environment variables from secrets of the agent, by variable.')),
   files: optional(list(file, 'Files in the sandbox of each task.')),
   stdin: optional(text('A file in the sandbox that is the standard input of each task.')),
-  chdir: since(4, optional(text('Working directory of the command on its agent; default: the sandbox.'))),
+  chdir: optional(text('Working directory of the command on its agent; default: the sandbox.')),
   constraints: optional(
     map(text('Value.'), 'Attributes that an agent must have, such as `rack`; `hostname` is the name of its host.'),
   ),
-  anyOf: since(4, optional(map(text('Values.'), 'Like `constraints`, but one of several values, such as `r1,r2`.'))),
-  noneOf: since(4, optional(map(text('Values.'), 'Values that attributes must not have, such as `r1,r2`.'))),
+  anyOf: optional(map(text('Values.'), 'Like `constraints`, but one of several values, such as `r1,r2`.')),
+  noneOf: optional(map(text('Values.'), 'Values that attributes must not have, such as `r1,r2`.')),
   health: optional(health),
   role: optional(text('Role whose resources are used; default: `*`.')),
   priority: optional(integer('Within the role, the highest starts first; default: 0.')),

@@ -52,8 +52,8 @@ export type ContainerId = Branded<string, 'ContainerId'>;
 export type OperationId = Branded<string, 'OperationId'>;
 export type ResourceProviderId = Branded<string, 'ResourceProviderId'>;
 
-/** Protocol version of the first release, whose peers announce none. */
-export const FIRST_VERSION = 1;
+/** The protocol version of the last release: older peers are refused, and what is not marked is known from it on. */
+export const OLDEST_VERSION = 10;
 
 /**
  * Maximum sizes: frame and message in bytes, text, map key, list and byte array. A text or byte array can fill a
@@ -174,7 +174,7 @@ export function optional<T extends Type.TSchema>(schema: T): Type.TOptional<T> {
 
 /**
  * Marks a field or message that older versions of the protocol lack (versions.ts); it is not sent to older peers.
- * `since(2, optional(text('…')))`, `since(2, message('…', …))`.
+ * `since(11, optional(text('…')))`, `since(11, message('…', …))`.
  */
 export function since<T extends Type.TSchema>(version: number, schema: T): T {
   const mark = { value: version, enumerable: true, configurable: true, writable: true };

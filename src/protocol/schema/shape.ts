@@ -5,7 +5,7 @@
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import type { Caching } from './cached-fields.js';
-import { FIRST_VERSION, LIMITS, type NewerWords, type V1 } from './schema.js';
+import { OLDEST_VERSION, LIMITS, type NewerWords, type V1 } from './schema.js';
 
 export type Shape =
   | { readonly kind: 'text'; readonly maxLength: number }
@@ -71,7 +71,7 @@ export function nodeOf(schema: Type.TSchema): Node {
 
 /** The protocol version that added a message or field. */
 export function sinceOf(schema: object): number {
-  return (schema as { readonly since?: number }).since ?? FIRST_VERSION;
+  return (schema as { readonly since?: number }).since ?? OLDEST_VERSION;
 }
 
 function nodeOfRaw(raw: Raw): Node {

@@ -2,8 +2,7 @@
  * The checkpoint of an agent: records, each under a key, encoded as msgpack `[opcode, body]` in the format of frames
  * (codec.ts). They are validated when read, because they may be corrupted or of a newer version.
  *
- * Opcodes are append-only. Format version 1 had all records in one file. Version 2 is the one of the first release;
- * records that need version N of the protocol have format version N + 1 (`formOf`).
+ * Opcodes are append-only. migrations/checkpoint.ts completes the records of earlier releases.
  */
 import { Unpackr } from 'msgpackr';
 import type { Type } from 'typebox';
@@ -15,20 +14,16 @@ import { agentInfo, frameworkInfo } from '../messages/framework.js';
 import { drainConfig } from '../messages/operator-shapes.js';
 import { findFault } from '../schema/refusal.js';
 import { message } from '../messages/scheduler.js';
-import { bytes, flag, frameworkId, integer, list, number, optional, since, text } from '../schema/schema.js';
+import { bytes, flag, frameworkId, integer, list, number, optional, text } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
-import { versionFinder } from './stored-version.js';
 import { executorInfo, statusUpdate, taskInfo } from '../messages/task.js';
 import { PROTOCOL_VERSION } from '../versions.js';
 import { compileWrites, type Write } from '../codec/write-compiler.js';
 
-/** The latest supported format version. */
+/** The format version that is written. */
 export const CHECKPOINT_FORM = PROTOCOL_VERSION + 1;
 
-/** Since this format version the records of runs have their own file. */
-export const RUN_LOG_FORM = 2;
-
-const deviceIds = since(4, optional(list(text('Id.'), 'The devices that it has.')));
+const deviceIds = optional(list(text('Id.'), 'The devices that it has.'));
 
 /** The records, with the name of the corresponding file of Mesos. */
 export const CHECKPOINTS = {
@@ -41,13 +36,10 @@ export const CHECKPOINTS = {
   RESOURCES: message('RESOURCES', 'Dynamic reservations and volumes (resources.info, resources.target).', {
     resources: resourceList,
   }),
-  RESOURCES_CHANGE: since(
-    3,
-    message('RESOURCES_CHANGE', 'A change of the dynamic reservations and volumes.', {
-      removed: since(3, resourceList),
-      added: since(3, resourceList),
-    }),
-  ),
+  RESOURCES_CHANGE: message('RESOURCES_CHANGE', 'A change of the dynamic reservations and volumes.', {
+    removed: resourceList,
+    added: resourceList,
+  }),
   DRAIN: message('DRAIN', 'How the agent is drained (drain_config).', { config: drainConfig }),
   FRAMEWORK: message('FRAMEWORK', 'A framework that has executors here (framework.info).', { frameworkInfo }),
   EXECUTOR: message('EXECUTOR', 'A run of an executor (executor.info).', {
@@ -69,13 +61,10 @@ export const CHECKPOINTS = {
     uuid: bytes('Of the status.'),
   }),
   OPERATION: message('OPERATION', 'An operation whose status is not acknowledged.', { operation: agentOperation }),
-  LINEAGE: since(
-    7,
-    message('LINEAGE', 'The tokens of the work directory; stored apart from the other records.', {
-      lineage,
-      isAccepted: flag('A master has accepted the latest token.'),
-    }),
-  ),
+  LINEAGE: message('LINEAGE', 'The tokens of the work directory; stored apart from the other records.', {
+    lineage,
+    isAccepted: flag('A master has accepted the latest token.'),
+  }),
 } as const;
 
 export type CheckpointType = keyof typeof CHECKPOINTS;
@@ -103,8 +92,6 @@ const TYPES = Object.keys(CHECKPOINTS) as CheckpointType[];
 const TYPE_OF = new Map<unknown, CheckpointType>(TYPES.map((type) => [OPCODES[type], type]));
 const NODES = TYPES.map((type) => nodeOf(CHECKPOINTS[type]));
 const CHECKS = new Map(compileChecks(NODES).map((check, i) => [TYPES[i]!, check]));
-const versionOf = versionFinder(NODES);
-const INDEX = Object.fromEntries(TYPES.map((type, i) => [type, i])) as Readonly<Record<CheckpointType, number>>;
 const { writer, writes } = compileWrites(NODES.map(withoutType));
 const WRITES = Object.fromEntries(TYPES.map((type, i) => [type, writes[i]])) as Readonly<Record<CheckpointType, Write>>;
 
@@ -112,11 +99,6 @@ const unpackr = new Unpackr({ useRecords: true, mapsAsObjects: true, copyBuffers
 
 function withoutType(node: Node): Node {
   return node.kind === 'object' ? { ...node, fields: node.fields.filter(({ name }) => name !== 'type') } : node;
-}
-
-/** The first format version that supports everything in a record. */
-export function formOf(record: CheckpointRecord): number {
-  return versionOf(INDEX[record.type], record) + 1;
 }
 
 /** Encodes a record, which must match its schema; the caller owns the bytes. */

@@ -21,7 +21,6 @@ import {
   object,
   oneOf,
   optional,
-  since,
   taskId,
   text,
   timeMs,
@@ -76,16 +75,13 @@ const storedVolume = object(
 export type StoredVolume = Type.Static<typeof storedVolume>;
 
 /** Only in entries of the registry (shared-parts.ts). */
-const shared = since(5, optional(list(text('Id.'), 'Entries with further fields of `spec`.')));
+const shared = optional(list(text('Id.'), 'Entries with further fields of `spec`.'));
 
-const deployedBy = since(
-  6,
-  optional(text('Who deployed this version, if not the principal of the job; empty: nobody known.')),
-);
+const deployedBy = optional(text('Who deployed this version, if not the principal of the job; empty: nobody known.'));
 
 export const storedVersion = object(
   {
-    revision: since(4, integer('Its last revision.')),
+    revision: integer('Its last revision.'),
     spec: jobSpec,
     healthy: flag('It was healthy once.'),
     credential: optional(text('The `credential` of the job when it had this version.')),
@@ -106,7 +102,7 @@ const endedTask = object(
     hostname: optional(text('Host of its agent.')),
     cause: optional(oneOf(END_CAUSES, 'Why it ended, if not by itself.')),
     restarts: optional(integer('Number of the tasks before it.')),
-    givenUp: since(8, optional(flag('Its agent was unreachable at its time limit, and may still report its end.'))),
+    givenUp: optional(flag('Its agent was unreachable at its time limit, and may still report its end.')),
   },
   'The last task of an instance that has ended.',
 );
@@ -122,14 +118,13 @@ const formerLimit = object(
 
 export const storedJob = object(
   {
-    spec: since(3, jobSpec),
-    number: since(4, optional(integer('Unique; with `indices`, the first of as many numbers as it has instances.'))),
-    key: since(4, optional(text('A submission with this key is a repetition.'))),
+    spec: jobSpec,
+    number: optional(integer('Unique; with `indices`, the first of as many numbers as it has instances.')),
+    key: optional(text('A submission with this key is a repetition.')),
     principal: optional(text('The principal that submitted it.')),
-    credential: since(4, optional(text('If the master accepts certificates: the id of that used, or `password`.'))),
+    credential: optional(text('If the master accepts certificates: the id of that used, or `password`.')),
     revision: integer('Counts the changes that replace its instances.'),
     version: integer('Counts all changes.'),
-    previous: optional(object({ spec: jobSpec, revision: integer('Its revision.') }, 'Format 3: the former version.')),
     stopped: optional(flag('No instance is wanted.')),
     createdMs: timeMs('When it was submitted.', 'created'),
     changedMs: timeMs('When it was last changed.', 'changed'),
@@ -139,21 +134,18 @@ export const storedJob = object(
     runs: optional(list(storedRun, 'The last runs, the latest first.')),
     isEndNotified: optional(flag('It has ended, and the notification was made.')),
     notifications: optional(list(storedNotification, 'Notifications to deliver, the oldest first.')),
-    inputs: since(4, optional(map(input, 'By predecessor; none for one whose next result is awaited.'))),
-    held: since(4, optional(flag('It waits for its predecessors.'))),
-    pending: since(4, optional(jobSpec)),
-    wasHealthy: since(4, optional(flag('This version was healthy once.'))),
-    changeFailed: since(4, optional(flag('The latest change was rolled back or given up.'))),
-    scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
-    volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
-    notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
-    agentCount: since(5, optional(integer('With `tasks`: the number of agents of its last launch.'))),
-    unmet: since(5, optional(flag('`stopIfUnmet` has stopped it.'))),
-    formerLimits: since(5, optional(list(formerLimit, 'The time limits of tasks that ended before a change.'))),
-    inherited: since(
-      5,
-      optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
-    ),
+    inputs: optional(map(input, 'By predecessor; none for one whose next result is awaited.')),
+    held: optional(flag('It waits for its predecessors.')),
+    pending: optional(jobSpec),
+    wasHealthy: optional(flag('This version was healthy once.')),
+    changeFailed: optional(flag('The latest change was rolled back or given up.')),
+    scaled: optional(flag('Its count is that of `mete scale`.')),
+    volumes: optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.')),
+    notificationLost: optional(flag('`message` reports a notification that was not delivered.')),
+    agentCount: optional(integer('With `tasks`: the number of agents of its last launch.')),
+    unmet: optional(flag('`stopIfUnmet` has stopped it.')),
+    formerLimits: optional(list(formerLimit, 'The time limits of tasks that ended before a change.')),
+    inherited: optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
     shared,
     deployedBy,
   },
@@ -183,7 +175,7 @@ export type SilentTask = Type.Static<typeof silentTask>;
 
 export const storedInstance = object(
   {
-    index: since(3, integer('Index.')),
+    index: integer('Index.'),
     state: oneOf(INSTANCE_STATES, 'LAUNCHED: its task may run; SUCCEEDED, FAILED: it does not start again.'),
     revision: optional(integer('Revision of the job that was launched.')),
     taskId: optional(taskId),
@@ -196,16 +188,16 @@ export const storedInstance = object(
     checked: optional(flag('Its task has a health check.')),
     healthy: optional(flag('Its task is among the healthy instances.')),
     stopping: optional(flag('Its task is killed, or will be.')),
-    followers: since(4, optional(integer('Its task may run so many further indices; 0: it has run others before.'))),
-    totalFailures: since(4, optional(integer('Failures, also after longer runs; default: `failures`.'))),
-    ended: since(4, optional(endedTask)),
-    cancelled: since(4, optional(flag('A user has stopped this index.'))),
-    exitCode: since(5, optional(integer('Exit code of the end in `message`, unless it is 0.'))),
-    signal: since(5, optional(integer('Signal of the end in `message`.'))),
-    size: since(5, optional(map(number('Amount.'), 'The resources of its last task, if its agent decides them.'))),
-    unmet: since(5, optional(flag('`stopIfUnmet` has cancelled this index.'))),
-    failedWith: since(5, optional(integer('Index of the instance whose failure has stopped its gang.'))),
-    silent: since(7, optional(silentTask)),
+    followers: optional(integer('Its task may run so many further indices; 0: it has run others before.')),
+    totalFailures: optional(integer('Failures, also after longer runs; default: `failures`.')),
+    ended: optional(endedTask),
+    cancelled: optional(flag('A user has stopped this index.')),
+    exitCode: optional(integer('Exit code of the end in `message`; SUCCEEDED implies 0.')),
+    signal: optional(integer('Signal of the end in `message`.')),
+    size: optional(map(number('Amount.'), 'The resources of its last task, if its agent decides them.')),
+    unmet: optional(flag('`stopIfUnmet` has cancelled this index.')),
+    failedWith: optional(integer('Index of the instance whose failure has stopped its gang.')),
+    silent: optional(silentTask),
   },
   'The latest run of an instance.',
 );
@@ -213,23 +205,20 @@ export type StoredInstance = Type.Static<typeof storedInstance>;
 
 /** The framework that runs the jobs of a principal. */
 export const jobFrameworks = longList(
-  object({ principal: optional(text('Principal.')), frameworkId: since(3, frameworkId) }, 'A framework.'),
+  object({ principal: optional(text('Principal.')), frameworkId: frameworkId }, 'A framework.'),
   'The frameworks of jobs.',
 );
 
-export const jobNumbers = object({ last: since(4, integer('The highest one so far.')) }, 'The numbers of jobs.');
+export const jobNumbers = object({ last: integer('The highest one so far.') }, 'The numbers of jobs.');
 
 export const jobRestore = object(
   {
-    atMs: since(6, timeMs('When the backup was restored.', 'at')),
+    atMs: timeMs('When the backup was restored.', 'at'),
     settled: optional(flag('The agents have had their time to reregister.')),
-    skipped: since(
-      8,
-      optional(
-        object(
-          { first: integer('Lowest.'), last: integer('Highest.') },
-          'Numbers that jobs may have got after the backup.',
-        ),
+    skipped: optional(
+      object(
+        { first: integer('Lowest.'), last: integer('Highest.') },
+        'Numbers that jobs may have got after the backup.',
       ),
     ),
   },
@@ -242,7 +231,7 @@ export const storedJobs = longList(
     {
       job: storedJob,
       instances: longList(storedInstance, 'Instances.'),
-      versions: since(4, optional(list(storedVersion, 'Former versions.'))),
+      versions: optional(list(storedVersion, 'Former versions.')),
     },
     'A job.',
   ),
@@ -306,8 +295,7 @@ const VERSIONS = 'versions/';
 export const FRAMEWORKS = 'job-frameworks';
 const NUMBERS = 'job-numbers';
 const RESTORE = 'job-restore';
-/** Masters before 0.7.0 reject unknown keys and fields, but keep a shared entry to which no job refers. */
-export const LATE_AGENTS = 'shared/late-agents';
+export const LATE_AGENTS = 'late-agents';
 
 export function isJobKey(key: string): boolean {
   return (

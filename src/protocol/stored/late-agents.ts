@@ -1,4 +1,4 @@
-/** What the registry keeps about jobs for agents that report late. Masters before 0.7.0 work correctly without it. */
+/** What the registry keeps about jobs for agents that report late. */
 import type { Type } from 'typebox';
 import { agentId, frameworkId, integer, longList, object, optional, text, timeMs } from '../schema/schema.js';
 

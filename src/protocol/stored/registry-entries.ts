@@ -7,16 +7,14 @@ import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, jobRestore, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { lateAgents } from './late-agents.js';
-import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { revocations, roleUsages, storedPromises } from './registry.js';
-import { versionFinder } from './stored-version.js';
 import { agentIdentity } from './agent-identity.js';
 
 const head = object(
   {
     form: integer('Format version of all entries.'),
-    lastingForm: since(6, optional(integer('The format version without the promises, if that is lower.'))),
     entries: integer('Number of the other entries.'),
     digest: text('Sum of their digests.'),
     minimumCapabilities: optional(list(text('A capability.'), 'Capabilities that a leading master needs.')),
@@ -28,13 +26,13 @@ const agentEntry = object(
   {
     order: integer('Place in the order of the changes.'),
     info: optional(agentInfo),
-    principal: since(3, optional(text('The principal that registered the agent.'))),
+    principal: optional(text('The principal that registered the agent.')),
     unreachableTimeMs: optional(timeMs('Unreachable since.', 'timestamp')),
-    unreachableInfo: since(6, optional(agentInfo)),
+    unreachableInfo: optional(agentInfo),
     goneTimeMs: optional(timeMs('Gone since.', 'timestamp')),
     deactivated: optional(flag('Not offered.')),
     draining: optional(drainInfo),
-    identity: since(7, optional(agentIdentity)),
+    identity: optional(agentIdentity),
   },
   'The state of an agent.',
 );
@@ -82,13 +80,6 @@ const KINDS = Object.keys(SCHEMAS) as Kind[];
 const NODES = Object.fromEntries(KINDS.map((kind) => [kind, nodeOf(SCHEMAS[kind])])) as Readonly<Record<Kind, Node>>;
 const compiled = compileChecks(KINDS.map((kind) => NODES[kind]));
 const CHECKS = new Map(KINDS.map((kind, i) => [kind, compiled[i]!]));
-
-const versionOf = versionFinder(KINDS.map((kind) => NODES[kind]));
-
-/** The first format version, from `least` on, that can read this value. */
-export function versionOfEntry(kind: Kind, value: unknown, least?: number): number {
-  return versionOf(KINDS.indexOf(kind), value, least);
-}
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
@@ -179,22 +170,6 @@ export function decodeEntry<K extends Kind>(kind: K, key: string, bytes: Uint8Ar
   const found = findFault(NODES[kind], value, key);
   const reason = `${found?.field ?? key}: ${found?.reason ?? 'it is malformed'}`;
   throw bad('REGISTRY_CORRUPT', location, found?.value, reason);
-}
-
-/** Stores an entry as the script of a shared one, which older masters accept without reading it. */
-export function encodeAsShared(kind: Kind, value: unknown): Uint8Array {
-  return encodeEntry('shared', { script: decoder.decode(encodeEntry(kind, value)) });
-}
-
-/** Reads the result of `encodeAsShared`. Throws like `decodeEntry`. */
-export function decodeFromShared<K extends Kind>(
-  kind: K,
-  key: string,
-  bytes: Uint8Array,
-  location: string,
-): EntryOf<K> {
-  const { script = '' } = decodeEntry('shared', key, bytes, location);
-  return decodeEntry(kind, key, encoder.encode(script), location);
 }
 
 /** An error about stored data, with the usual hint. `value` null: it concerns the whole registry. */

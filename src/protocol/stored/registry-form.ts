@@ -11,38 +11,26 @@
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
  *     shared/ID        an environment or a script of jobs and versions (shared-parts.ts)
- *     shared/late-agents  deleted jobs and awaited agents (late-agents.ts)
+ *     late-agents      deleted jobs and awaited agents (late-agents.ts)
  *     job-frameworks   the frameworks that run the jobs
  *     job-numbers      the highest number that a job has had
  *     job-restore      when a backup was last restored
  *
  * Everything is validated when read: the digest or the schema detects an entry that is missing, corrupted, unknown or
- * from another write. The format version is the first protocol version that can read all entries; versions after
- * `REGISTRY_FORM` are rejected. Data that agents and masters announce again is stored in the format of the first
- * release, so masters of several versions can take over from each other during an upgrade.
+ * from another write. A later format is rejected. An earlier one is migrated when it is read (migrations/), and the
+ * next write stores the result.
  */
 import type { RegistryEntry, RegistryWrite } from '../../base/registry-backend.js';
-import { adapted } from '../codec/adapted.js';
-import { type AgentInfo, agentInfo, masterInfo, type MasterInfo } from '../messages/framework.js';
+import type { MasterInfo } from '../messages/framework.js';
 import type { JobSpec } from '../messages/job.js';
 import { setSchedule, startMaintenance } from '../messages/maintenance.js';
-import { type AgentId, FIRST_VERSION } from '../schema/schema.js';
-import { nodeOf } from '../schema/shape.js';
-import { nodesAt, PROTOCOL_VERSION } from '../versions.js';
+import type { AgentId } from '../schema/schema.js';
+import { PROTOCOL_VERSION } from '../versions.js';
+import { migrateJobs } from './migrations/jobs.js';
+import { migrateEntries } from './migrations/registry.js';
 import { type Digest, digestOf, minus, plus, printDigest } from './registry-digest.js';
-import {
-  bad,
-  decodeEntry,
-  decodeFromShared,
-  encodeAsShared,
-  encodeEntry,
-  type EntryOf,
-  type Kind,
-  parseEntry,
-  versionOfEntry,
-} from './registry-entries.js';
+import { bad, decodeEntry, encodeEntry, type EntryOf, type Kind, parseEntry } from './registry-entries.js';
 import { emptyRegistry, type Registry, type RegistryOperation } from './registry.js';
-import { registrySnapshot, type RegistrySnapshot } from './registry-snapshot.js';
 import {
   addStoredJob,
   allJobKeys,
@@ -56,28 +44,11 @@ import {
   LATE_AGENTS,
 } from './jobs.js';
 import { createJoiner, SHARED, SharedParts } from './shared-parts.js';
-import { versionFinder } from './stored-version.js';
 
-/** The latest supported format version. */
+/** The format version that is written. */
 export const REGISTRY_FORM = PROTOCOL_VERSION;
 
-const atFirst = nodesAt(FIRST_VERSION);
-
-/** The part of an agent's description that is stored. */
-export function storedAgentInfo(info: AgentInfo): AgentInfo {
-  return adapted(atFirst(nodeOf(agentInfo)), info) as AgentInfo;
-}
-
-/** Promises need this format only while there are any, so an older master can take over once they are kept. */
-const PROMISES_FORM = 6;
-
-/** The first format with shared entries. */
-const SHARED_FORM = 5;
-
 const AGENT = 'agent/';
-
-/** A smaller registry shares no parts of jobs, so that masters of format 4 can still take over. */
-const SHARE_FROM_BYTES = 4 * 2 ** 20;
 
 /** The stored registry and the master that wrote it. */
 export interface StoredRegistry {
@@ -101,13 +72,13 @@ export class RegistryForm {
   private sum: Digest = [0, 0];
   private nextOrder = 1;
   private leader: MasterInfo | null = null;
-  /** Format version of all data written since the registry was empty. */
-  private form: number = FIRST_VERSION;
   private storedBytes = 0;
   /** The stored keys of each job, by its name. */
   private readonly jobKeys = new Map<string, Set<string>>();
   private readonly principalBytes = new Map<string, number>();
   readonly shared = new SharedParts((principal, bytes) => this.charge(principal, bytes));
+  /** Keys whose stored values a migration has outdated. */
+  readonly migrated = new Set<string>();
 
   constructor(private readonly registry: Registry) {}
 
@@ -130,9 +101,7 @@ export class RegistryForm {
   }
 
   /** Records a stored entry. For that of a job, the registry must have the job. */
-  note(key: string, value: Uint8Array | null, order = 0): void {
-    if (order >= this.nextOrder) this.nextOrder = order + 1;
-
+  note(key: string, value: Uint8Array | null): void {
     const before = this.entries.get(key);
     if (before !== undefined) this.count(before, -1);
 
@@ -164,21 +133,16 @@ export class RegistryForm {
     else this.jobKeys.set(name, keys);
   }
 
-  /** Records the stored format version. */
-  noteForm(form: number): void {
-    this.form = Math.max(this.form, form);
-  }
-
   noteOrder(id: AgentId, order: number): void {
     this.orders.set(id, order);
+    this.nextOrder = Math.max(this.nextOrder, order + 1);
   }
 
   /** Computes the head from the other entries. */
   head(): EntryOf<'head'> {
     const needed = [...this.registry.minimumCapabilities].sort();
-    const isRaised = this.entries.has('promises') && this.form < PROMISES_FORM;
     return {
-      ...(isRaised ? { form: PROMISES_FORM, lastingForm: this.form } : { form: this.form }),
+      form: REGISTRY_FORM,
       entries: this.entries.size,
       digest: printDigest(this.sum),
       ...(needed.length === 0 ? {} : { minimumCapabilities: needed }),
@@ -214,7 +178,7 @@ export class RegistryForm {
 
   private writesOfKeys(keys: Iterable<string>): RegistryWrite[] {
     const writes: RegistryWrite[] = [];
-    for (const key of keys) {
+    for (const key of [...this.migrated, ...keys]) {
       const value = this.valueAt(key);
       if (value === null && !this.entries.has(key)) continue;
       this.note(key, value);
@@ -227,6 +191,7 @@ export class RegistryForm {
       this.note(key, value);
       writes.push([key, value]);
     }
+    this.migrated.clear();
     this.shared.changed.clear();
     writes.push(['head', encodeEntry('head', this.head())]);
     return writes;
@@ -238,7 +203,7 @@ export class RegistryForm {
     if (isJobKey(key)) return this.jobEntryAt(key);
     switch (key) {
       case 'leader':
-        return this.leader === null ? null : this.encoded('leader', adapted(atFirst(nodeOf(masterInfo)), this.leader));
+        return this.leader === null ? null : encodeEntry('leader', this.leader);
       case 'weights':
         return this.unlessEmpty(
           'weights',
@@ -247,21 +212,21 @@ export class RegistryForm {
       case 'quotas':
         return this.unlessEmpty('quotas', [...registry.quotas.values()]);
       case 'revocations':
-        return registry.revoked.size === 0 ? null : this.encoded('revocations', { ids: [...registry.revoked] });
+        return registry.revoked.size === 0 ? null : encodeEntry('revocations', { ids: [...registry.revoked] });
       case 'promises':
         return registry.promises.length === 0 ? null : encodeEntry('promises', registry.promises);
       case LATE_AGENTS:
-        if (registry.jobs.lateAgents === undefined) return null;
-        this.noteForm(SHARED_FORM);
-        return encodeAsShared('lateAgents', registry.jobs.lateAgents);
+        return registry.jobs.lateAgents === undefined ? null : encodeEntry('lateAgents', registry.jobs.lateAgents);
       case 'usages':
-        return registry.roleUsages === null ? null : this.encoded('usages', registry.roleUsages);
-      default: {
+        return registry.roleUsages === null ? null : encodeEntry('usages', registry.roleUsages);
+      case 'maintenance': {
         const { schedule, machines } = registry.maintenance;
         if (schedule.windows === undefined) return null;
         const downMachines = [...machines.values()].filter(({ mode }) => mode === 'DOWN').map(({ id }) => id);
-        return this.encoded('maintenance', { schedule, downMachines });
+        return encodeEntry('maintenance', { schedule, downMachines });
       }
+      default:
+        return null; // a migration has removed the key
     }
   }
 
@@ -271,19 +236,17 @@ export class RegistryForm {
       this.shared.refer(key, '');
       return null;
     }
-    if (found.kind !== 'job' && found.kind !== 'version') return this.encoded(found.kind, found.value);
+    if (found.kind !== 'job' && found.kind !== 'version') return encodeEntry(found.kind, found.value);
 
-    const { spec } = found.value;
-    const parts: Sharing = this.storedBytes < SHARE_FROM_BYTES ? { spec } : this.shared.split(spec);
+    const parts = this.shared.split(found.value.spec);
     this.shared.refer(key, this.principalAt(key), parts.shared);
-    return this.encoded(found.kind, parts.shared === undefined ? found.value : { ...found.value, ...parts });
+    return encodeEntry(found.kind, parts.shared === undefined ? found.value : { ...found.value, ...parts });
   }
 
   private agentAt(id: AgentId): Uint8Array | null {
     const { agents, principals, unreachable, unreachableInfos, gone, deactivated, draining } = this.registry;
-    const info = agents.get(id);
     const known = {
-      info: info === undefined ? undefined : storedAgentInfo(info),
+      info: agents.get(id),
       principal: principals.get(id),
       unreachableTimeMs: unreachable.get(id),
       unreachableInfo: unreachableInfos.get(id),
@@ -298,16 +261,11 @@ export class RegistryForm {
     }
     let order = this.orders.get(id);
     if (order === undefined) this.orders.set(id, (order = this.nextOrder++));
-    return this.encoded('agent', { order, ...known });
-  }
-
-  private encoded(kind: Kind, value: unknown): Uint8Array {
-    this.form = versionOfEntry(kind, value, this.form);
-    return encodeEntry(kind, value);
+    return encodeEntry('agent', { order, ...known });
   }
 
   private unlessEmpty(kind: Kind, items: readonly unknown[]): Uint8Array | null {
-    return items.length === 0 ? null : this.encoded(kind, items);
+    return items.length === 0 ? null : encodeEntry(kind, items);
   }
 }
 
@@ -366,34 +324,42 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
 
 /** Reads the registry from its entries. Throws MeteError with `location`: REGISTRY_CORRUPT, REGISTRY_TOO_NEW. */
 export function readRegistry(entries: readonly RegistryEntry[], location: string): StoredRegistry {
-  const byKey = new Map(entries);
+  const stored = new Map(entries);
+  const isEarlier = formOf(stored, location) < REGISTRY_FORM;
+  const current = isEarlier ? migrateEntries(stored, location) : stored;
+  const head = decodeEntry('head', 'head', current.get('head')!, location);
+
   const registry = emptyRegistry();
   const form = new RegistryForm(registry);
-  const stored = readHead(byKey.get('head'), location);
-  form.noteForm(stored.lastingForm ?? stored.form);
-  for (const name of stored.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
+  for (const name of head.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
   const agents: [AgentId, EntryOf<'agent'>][] = [];
   let leader: MasterInfo | null = null;
-  readJobs(registry.jobs, form, entries, location);
-  for (const [key, value] of byKey) {
-    if (key === 'head') continue;
-    if (key.startsWith(AGENT)) {
-      const entry = decodeEntry('agent', key, value, location);
-      agents.push([key.slice(AGENT.length) as AgentId, entry]);
-      form.note(key, value, entry.order);
-    } else {
-      if (key === 'leader') leader = decodeEntry('leader', key, value, location);
-      else if (key === LATE_AGENTS) registry.jobs.lateAgents = decodeFromShared('lateAgents', key, value, location);
-      else if (!isJobKey(key) && !key.startsWith(SHARED)) readOther(registry, key, value, location);
-      form.note(key, value);
-    }
+  readJobs(registry.jobs, form, [...current], location);
+  for (const [key, value] of current) {
+    if (key === 'head' || isJobKey(key) || key.startsWith(SHARED)) continue;
+
+    if (key.startsWith(AGENT))
+      agents.push([key.slice(AGENT.length) as AgentId, decodeEntry('agent', key, value, location)]);
+    else if (key === 'leader') leader = decodeEntry('leader', key, value, location);
+    else readOther(registry, key, value, location);
   }
   agents.sort(([, a], [, b]) => a.order - b.order);
   for (const [id, entry] of agents) enterAgent(registry, form, id, entry, location);
+
+  for (const [key, value] of stored) if (key !== 'head') form.note(key, value);
   const found = form.head();
-  if (found.entries === stored.entries && found.digest === stored.digest) return { registry, leader, form };
-  const value = `${found.entries} entries, digest ${found.digest}`;
-  throw bad('REGISTRY_CORRUPT', location, value, `its head records ${stored.entries} entries, digest ${stored.digest}`);
+  if (found.entries !== head.entries || found.digest !== head.digest) {
+    const value = `${found.entries} entries, digest ${found.digest}`;
+    throw bad('REGISTRY_CORRUPT', location, value, `its head records ${head.entries} entries, digest ${head.digest}`);
+  }
+
+  if (isEarlier) {
+    const keys = [...stored.keys(), ...current.keys()];
+    const converted = keys.filter((key) => key !== 'head' && stored.get(key) !== current.get(key));
+    const completed = migrateJobs(registry.jobs).flatMap((operation) => keysOfJobOperation(operation, () => []));
+    for (const key of [...converted, ...completed]) form.migrated.add(key);
+  }
+  return { registry, leader, form };
 }
 
 interface Sharing {
@@ -462,15 +428,17 @@ function readJobs(
   }
 }
 
-function readHead(value: Uint8Array | undefined, location: string): EntryOf<'head'> {
+/** The format version in the head. Throws for a later one. */
+function formOf(entries: ReadonlyMap<string, Uint8Array>, location: string): number {
+  const value = entries.get('head');
   if (value === undefined) throw bad('REGISTRY_CORRUPT', location, null, 'its head is missing');
-  const raw = parseEntry('head', value, location);
-  const form = typeof raw === 'object' && raw !== null ? (raw as { form?: unknown }).form : undefined;
-  if (Number.isSafeInteger(form) && (form as number) > REGISTRY_FORM) {
-    const reason = `its format version is ${String(form)}, but this version of mete supports up to ${REGISTRY_FORM}`;
+
+  const form = Number((parseEntry('head', value, location) as { readonly form?: unknown } | null)?.form);
+  if (Number.isSafeInteger(form) && form > REGISTRY_FORM) {
+    const reason = `its format version is ${form}, but this version of mete supports up to ${REGISTRY_FORM}`;
     throw bad('REGISTRY_TOO_NEW', location, form, reason);
   }
-  return decodeEntry('head', 'head', value, location);
+  return form;
 }
 
 function readOther(registry: Registry, key: string, value: Uint8Array, location: string): void {
@@ -490,6 +458,9 @@ function readOther(registry: Registry, key: string, value: Uint8Array, location:
       return;
     case 'promises':
       registry.promises = decodeEntry('promises', key, value, location);
+      return;
+    case LATE_AGENTS:
+      registry.jobs.lateAgents = decodeEntry('lateAgents', key, value, location);
       return;
     case 'usages':
       registry.roleUsages = decodeEntry('usages', key, value, location);
@@ -525,11 +496,4 @@ function enterAgent(
   if (entry.draining !== undefined) registry.draining.set(id, entry.draining);
   if (entry.identity !== undefined) registry.identities.set(id, entry.identity);
   form.noteOrder(id, entry.order);
-}
-
-const versionOfSnapshot = versionFinder([nodeOf(registrySnapshot)]);
-
-/** The first format version that can read a snapshot. */
-export function snapshotForm(snapshot: RegistrySnapshot): number {
-  return versionOfSnapshot(0, snapshot);
 }

@@ -16,7 +16,7 @@ import {
 } from './jobs.js';
 import { lateAgents } from './late-agents.js';
 import { findFault } from '../schema/refusal.js';
-import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
+import { agentId, list, longList, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
 import { emptyRegistry, type Registry, roleUsages, storedPromises } from './registry.js';
 import { agentIdentity } from './agent-identity.js';
@@ -24,11 +24,8 @@ import { agentIdentity } from './agent-identity.js';
 export const registrySnapshot = object(
   {
     agents: longList(agentInfo, 'Admitted agents, in the order of their admission.'),
-    principals: since(
-      3,
-      optional(
-        longList(object({ agentId, principal: text('Name.') }, 'An agent.'), 'Principals that registered agents.'),
-      ),
+    principals: optional(
+      longList(object({ agentId, principal: text('Name.') }, 'An agent.'), 'Principals that registered agents.'),
     ),
     unreachable: optional(
       longList(
@@ -36,11 +33,8 @@ export const registrySnapshot = object(
         'Unreachable agents, oldest first.',
       ),
     ),
-    unreachableInfos: since(6, optional(longList(agentInfo, 'The last descriptions of unreachable agents.'))),
-    identities: since(
-      7,
-      optional(longList(object({ agentId, identity: agentIdentity }, 'An agent.'), 'Agents with volumes.')),
-    ),
+    unreachableInfos: optional(longList(agentInfo, 'The last descriptions of unreachable agents.')),
+    identities: optional(longList(object({ agentId, identity: agentIdentity }, 'An agent.'), 'Agents with volumes.')),
     gone: optional(
       longList(
         object({ agentId, goneTimeMs: timeMs('Since when.', 'timestamp') }, 'An agent.'),
@@ -53,14 +47,14 @@ export const registrySnapshot = object(
     quotas: optional(list(quotaConfig, 'Quotas.')),
     schedule: optional(maintenanceSchedule),
     downMachines: optional(list(machineId, 'Machines of the schedule that are down.')),
-    roleUsages: since(2, optional(roleUsages)),
-    jobs: since(3, optional(storedJobs)),
-    jobFrameworks: since(3, optional(jobFrameworks)),
-    jobRestore: since(6, optional(jobRestore)),
-    lateAgents: since(10, optional(lateAgents)),
-    jobNumbers: since(4, optional(jobNumbers)),
-    revoked: since(5, optional(longList(text('Id.'), 'Revoked certificates.'))),
-    promises: since(6, optional(storedPromises)),
+    roleUsages: optional(roleUsages),
+    jobs: optional(storedJobs),
+    jobFrameworks: optional(jobFrameworks),
+    jobRestore: optional(jobRestore),
+    lateAgents: optional(lateAgents),
+    jobNumbers: optional(jobNumbers),
+    revoked: optional(longList(text('Id.'), 'Revoked certificates.')),
+    promises: optional(storedPromises),
     minimumCapabilities: optional(list(text('Name.'), 'Capabilities that a master needs.')),
   },
   'A stored registry.',

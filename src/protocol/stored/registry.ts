@@ -22,7 +22,7 @@ import type {
   quotaConfig,
 } from '../messages/operator-shapes.js';
 import { applyJobOperation, type JobOperation, type JobRegistry, noJobs } from './jobs.js';
-import { type AgentId, integer, longList, number, object, since, text, timeMs } from '../schema/schema.js';
+import { type AgentId, integer, longList, number, object, text, timeMs } from '../schema/schema.js';
 import type { AgentIdentity } from './agent-identity.js';
 
 export interface Registry {
@@ -62,19 +62,16 @@ export type QuotaEntry = Type.Static<typeof quotaConfig>;
 export const roleUsages = object(
   {
     atMs: timeMs('When the master computed them.', 'timestamp'),
-    roles: since(
-      2,
-      longList(
-        object(
-          {
-            role: text('Role.'),
-            usage: number('Average dominant share of the role and those below it.'),
-            ownUsage: number('Average dominant share of the role itself.'),
-          },
-          'A role.',
-        ),
-        'Roles that have used resources.',
+    roles: longList(
+      object(
+        {
+          role: text('Role.'),
+          usage: number('Average dominant share of the role and those below it.'),
+          ownUsage: number('Average dominant share of the role itself.'),
+        },
+        'A role.',
       ),
+      'Roles that have used resources.',
     ),
   },
   'Past use of roles.',
@@ -97,7 +94,7 @@ export const storedPromises = longList(
 );
 export type StoredPromises = Type.Static<typeof storedPromises>;
 
-export const revocations = object({ ids: since(5, longList(text('Id.'), 'Certificates.')) }, 'Revoked certificates.');
+export const revocations = object({ ids: longList(text('Id.'), 'Certificates.') }, 'Revoked certificates.');
 
 /** Operations that a master can request. The info of an agent has its id; times are in milliseconds since 1970. */
 export type RegistryOperation =

@@ -10,7 +10,7 @@ import {
   type SchedulerCall,
   type SchedulerEvent,
 } from '../messages/messages.js';
-import { FIRST_VERSION } from '../schema/schema.js';
+import { OLDEST_VERSION } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
 import type { ObjectNode } from './fields.js';
 import {
@@ -40,7 +40,7 @@ function callNodeOf(api: V1Api): ObjectNode {
   const ids = CALLER_NAMES[api].map((id) => callerNode.fields.find(({ name }) => name === id)!);
   const forms = [...TABLES[api].calls.byV1.values()].filter(({ body }) => body.fields.length > 0);
   const bodies = forms.map(({ key, body }) => ({ name: key, node: body }));
-  const fields = [...ids, ...bodies].map(({ name, node }) => ({ name, node, optional: true, since: FIRST_VERSION }));
+  const fields = [...ids, ...bodies].map(({ name, node }) => ({ name, node, optional: true, since: OLDEST_VERSION }));
   return { kind: 'object', fields, description: 'A call.', v1: {} };
 }
 

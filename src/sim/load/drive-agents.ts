@@ -72,10 +72,6 @@ interface DrivenAgent {
 /** The master's close reason after UNREGISTER_AGENT. */
 const UNREGISTERED = /unregistered/;
 
-/** Masters before this protocol version do not mark refusals, so only these texts of their releases show them. */
-const MARKS_REFUSALS_SINCE = 7;
-const OLDER_REFUSALS = /not authenticated|not authorized|certificate|agent version|domain/i;
-
 /** The first wait for the answer to a registration. A master ignores one while it stores another of the same agent. */
 const REGISTRATION_RETRY_MS = 3000;
 
@@ -184,7 +180,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     if (wasRegistered && !isDropped && !isLeaving) context.measures.counts.disconnects++;
     isDropped = false;
     if (wasRegistered) return connect();
-    backoff.failed(refusal ?? (isRefusal(link, reason) ? reason : null));
+    backoff.failed(refusal ?? (link.isRefused === true ? reason : null));
     startTimer(connect, backoff.delayMs).unref();
   };
   const register = (link: Link, waitMs: number): void => {
@@ -220,10 +216,6 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
       batcher.defer(() => outbox.link?.close('the load test has ended'));
     },
   };
-}
-
-function isRefusal({ isRefused = false, protocolVersion = Infinity }: Link, reason: string): boolean {
-  return protocolVersion < MARKS_REFUSALS_SINCE ? OLDER_REFUSALS.test(reason) : isRefused;
 }
 
 function unregister({ id }: SimulatedAgent, { send }: Outbox): void {

@@ -1,5 +1,4 @@
 /** What preemption needs in the simulation of a running cluster: the labels and running times of its tasks. */
-import { withRunsJobs } from '../../protocol/legacy-text.js';
 import type { Label } from '../../protocol/messages/common.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -18,10 +17,8 @@ export interface Preempted {
   readonly message: string;
 }
 
-/** The snapshot may be that of an older master. */
 function frameworkIn({ state }: ClusterSnapshot, id: string): FrameworkInfo | undefined {
-  const info = state.getFrameworks.frameworks?.find(({ frameworkInfo }) => frameworkInfo.id === id)?.frameworkInfo;
-  return info && withRunsJobs(info, info.name);
+  return state.getFrameworks.frameworks?.find(({ frameworkInfo }) => frameworkInfo.id === id)?.frameworkInfo;
 }
 
 /**

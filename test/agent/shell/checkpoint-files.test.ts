@@ -4,9 +4,10 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { KEYS } from '../../../src/agent/core/checkpoint.js';
 import { type CheckpointFiles, openCheckpointFiles, RUN_LOG_FILE } from '../../../src/agent/shell/checkpoint-files.js';
 import { forgetRun } from '../../../src/agent/shell/recover-containers.js';
-import type { CheckpointRecord } from '../../../src/protocol/stored/checkpoint.js';
+import { CHECKPOINT_FORM, type CheckpointRecord } from '../../../src/protocol/stored/checkpoint.js';
 import { openAgentStore } from '../../../src/platform/storage/agent-store.js';
 
 const boot = (bootId: string): CheckpointRecord => ({ type: 'BOOT', bootId });
@@ -25,36 +26,23 @@ function openIn(directory: string, more: { bootId?: string; onStep?: (step: stri
 
 const keysOf = ({ entries }: CheckpointFiles): string[] => entries.map(([key]) => key).sort();
 
-test('[C61] the checkpoint of an older version is migrated, also after interruptions', async (t) => {
-  const root = rootFor(t);
-  const old = join(root, 'old');
-  mkdirSync(old);
-  const store = await openAgentStore(old);
-  const keys = ['agent.info', 'frameworks/f/framework.info', 'runs/c/executor.info', 'runs/c/tasks/t/task.info'];
-  await store.commit(keys.map((key) => ({ key, record: boot(key) })));
+test('[C61] the checkpoint of the last release gets the new format only when the agent registers', async (t) => {
+  const directory = rootFor(t);
+  t.after(() => rmSync(`${directory}-runtime`, { recursive: true, force: true }));
+  const store = await openAgentStore(directory);
+  await store.commit([{ key: KEYS.form, record: { type: 'FORM', form: 2 } }]);
   await store.close();
-  let steps = 0;
-  for (let stop = 1; ; stop++) {
-    const directory = join(root, String(stop));
-    cpSync(old, directory, { recursive: true });
-    steps = 0;
-    const onStep = (): void => {
-      if (++steps === stop) throw new Error('stopped');
-    };
-    const stopped = await openIn(directory, { onStep }).then(
-      (files) => files.close().then(() => false),
-      () => true,
-    );
+
+  const formAfter = async (key: string): Promise<number> => {
     const files = await openIn(directory);
-    assert.deepEqual([keysOf(files), files.unreadable], [keys, []], `stopped at step ${stop}`);
-    await files.commit([{ key: 'runs/c/', record: null }]);
+    await files.commit([{ key, record: boot(key) }]);
     await files.close();
     const again = await openIn(directory);
-    assert.deepEqual(keysOf(again), keys.slice(0, 2));
     await again.close();
-    if (!stopped) break;
-  }
-  assert.equal(steps, 3);
+    return again.form;
+  };
+  assert.equal(await formAfter('runs/c/executor.info'), 2);
+  assert.equal(await formAfter(KEYS.agent), CHECKPOINT_FORM);
 });
 
 test('an agent that registers as a new one drops its operations but keeps reservations', async (t) => {

@@ -1,20 +1,17 @@
 /** Restarts in the same work directory: the agent keeps its id or refuses to start, and two agents cannot share it. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { openAgentStore } from '../../../src/platform/storage/agent-store.js';
-import { readBootId } from '../../../src/platform/system/system.js';
-import { completeResources, detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
+import { detectedResources, readMachine } from '../../../src/agent/shell/resources.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import { lockWorkDir } from '../../../src/agent/shell/work-dir-lock.js';
 import { MeteError } from '../../../src/base/errors.js';
-import { agentInfo, type AgentInfo } from '../../../src/protocol/messages/framework.js';
-import type { AgentId, TaskId } from '../../../src/protocol/schema/schema.js';
-import { toV1Json } from '../../../src/protocol/v1/json.js';
+import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { parseAttributes } from '../../../src/resources/attributes.js';
-import { attributesToMessages, resourcesToMessages } from '../../../src/resources/message-form.js';
+import { attributesToMessages } from '../../../src/resources/message-form.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { logs, startCluster, type TestCluster } from './cluster.js';
 
@@ -169,35 +166,6 @@ test('[C65] after a reboot an agent keeps its id, also with other resources', as
   const third = await cluster.addAgent(options('boot', fewer, { bootId: 'third' }));
   assert.equal(await registered(third), id);
   await third.close('unregister');
-});
-
-test('the identity file of the first versions is migrated to a checkpoint; the id is kept', async () => {
-  const path = join(cluster.root, 'legacy/meta/agent.json');
-  mkdirSync(dirname(path), { recursive: true });
-  const cases: [string, RegExp][] = [
-    ['{"version":1,', /invalid JSON/],
-    ['{"version":2}', /unsupported version, expected 1/],
-    ['null', /unsupported version, expected 1/],
-    ['{"version":1,"agent_info":{}}', /agent_info: Missing required fields: hostname/],
-    ['{"version":1,"agent_info":{"hostname":"h"}}', /agent_info has no id/],
-  ];
-  for (const [content, text] of cases) {
-    writeFileSync(path, content);
-    await assert.rejects(cluster.addAgent(options('legacy', RESOURCES)), (error: Error) => {
-      assert.match(error.message, text);
-      assert.ok(error.message.includes(path) && error.message.includes('remove it'), error.message);
-      return error instanceof MeteError && error.code === 'CHECKPOINT_CORRUPT';
-    });
-  }
-  const id = 'former-S0';
-  const resources = resourcesToMessages(completeResources(parseResources(RESOURCES), new Set(), readMachine('/')));
-  const info: AgentInfo = { id: id as AgentId, hostname: '127.0.0.1', port: 1, attributes: [], resources };
-  const former = { version: 1, boot_id: readBootId(), agent_info: toV1Json(agentInfo, info) };
-  writeFileSync(path, JSON.stringify(former));
-  const second = await cluster.addAgent(options('legacy', RESOURCES));
-  assert.equal(await registered(second), id);
-  assert.equal(existsSync(path), false);
-  await second.close('unregister');
 });
 
 test('two agents cannot share a work directory; a stale lock is taken over', async () => {

@@ -39,9 +39,9 @@ test('[C2] an agent validates its master, work directory, checkpoint and port, i
     await assert.rejects(startAgent(options(port, 'nonsense', file)), { code: 'INVALID_ARGUMENT', field: 'master' });
     await assert.rejects(startAgent(options(port, '127.0.0.1:1', file)), { field: 'work directory' });
     await assert.rejects(startAgent(options(port, '127.0.0.1:1', fine)), { code: 'ADDRESS_IN_USE' });
-    writeFileSync(join(fine, 'meta', 'agent.json'), 'not JSON');
+    writeFileSync(join(fine, 'meta', 'agent.mdb'), 'not a store');
     const damaged = startAgent(options(port, '127.0.0.1:1', fine));
-    await assert.rejects(damaged, (error: Error) => error.message.includes('agent.json'));
+    await assert.rejects(damaged, (error: Error) => error.message.includes('agent.mdb'));
   } finally {
     taken.close();
     rmSync(directory, { recursive: true, force: true });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noticeOf } from '../../../src/jobs/core/view.js';
-import { launchMsIn } from '../../../src/protocol/legacy-text.js';
+import { launchMsIn } from '../../../src/protocol/launch-time.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';

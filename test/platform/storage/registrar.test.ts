@@ -206,34 +206,20 @@ test('[B16] stores agents in all states, drains, weights, quotas, maintenance an
   assert.deepEqual(snapshotRegistry(next.registrar.registry), snapshotRegistry(registrar.registry));
 });
 
-/** The description of an unreachable agent needs format 6. */
-const OF_FIRST_FORM = ALL.filter(({ type }) => type !== 'MARK_AGENT_UNREACHABLE');
-
-test('stores past use of roles in a later format; without it former releases can read the registry', async () => {
+test('stores past use of roles', async () => {
   const kept = emptyStore();
   const { registrar } = await open(createMemoryBackend(kept));
-  const formOf = (): unknown => {
-    return (JSON.parse(Buffer.from(kept.entries.get('head')!).toString()) as { form: number }).form;
-  };
-  await store(registrar, ...OF_FIRST_FORM);
-  assert.equal(formOf(), 1);
   const usages = { atMs: 1.7e12, roles: [{ role: 'ads', usage: 0.5, ownUsage: 0.25 }] };
   await store(registrar, { type: 'UPDATE_ROLE_USAGES', usages });
-  assert.equal(formOf(), 2);
   const { registry } = (await open(createMemoryBackend(kept))).registrar;
   assert.deepEqual(registry.roleUsages, usages);
 });
 
-test('stores principals of agents in a later format; without them former releases can read the registry', async () => {
+test('stores principals of agents', async () => {
   const kept = emptyStore();
   const { registrar } = await open(createMemoryBackend(kept));
-  const headOf = (): unknown => JSON.parse(Buffer.from(kept.entries.get('head')!).toString());
-  await store(registrar, ...OF_FIRST_FORM);
-  assert.equal((headOf() as { form: number }).form, 1);
   await store(registrar, { type: 'ADMIT_AGENT', agentInfo: { id: id('x'), hostname: 'x' }, principal: 'm2' });
-  assert.equal((headOf() as { form: number }).form, 3);
   await store(registrar, { type: 'MARK_AGENT_UNREACHABLE', agentId: id('x'), unreachableTimeMs: 5 });
-  assert.equal((headOf() as { form: number }).form, 6);
   const next = (await open(createMemoryBackend(kept))).registrar;
   const { registry } = next;
   assert.deepEqual([...registry.principals], [[id('x'), 'm2']]);

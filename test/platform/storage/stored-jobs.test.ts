@@ -65,16 +65,6 @@ test('after random operations the stored jobs equal the current ones', () => {
   );
 });
 
-test('former releases reject a registry with jobs, and read one whose jobs were never there', () => {
-  const formOf = (batches: readonly (readonly JobOperation[])[]): unknown => {
-    const head = Buffer.from(stored(batches).entries.get('head')!).toString();
-    return (JSON.parse(head) as { form: number }).form;
-  };
-  assert.equal(formOf([[]]), 1);
-  assert.equal(formOf([[{ type: 'SET_JOB', job: jobOf('web', 1) }]]), 3);
-  assert.equal(formOf([[{ type: 'SET_JOB', job: { ...jobOf('web', 1), inputs: {} } }]]), 4);
-});
-
 test('an instance without its job is reported', () => {
   const instances = [{ index: 0, state: 'LAUNCHED' as const }];
   const { entries } = stored([
@@ -87,12 +77,6 @@ test('an instance without its job is reported', () => {
   refuses('REGISTRY_CORRUPT', () => readRegistry([...entries], 'memory'), 'belongs to no job');
 });
 
-/** A job that makes the registry large enough to share parts. */
-const LARGE: JobOperation = {
-  type: 'SET_JOB',
-  job: { ...jobOf('large', 1), principal: 'ops', spec: { name: 'large', command: 'x'.repeat(2 ** 22) } },
-};
-
 function batchJob(name: string, principal: string, variant: number): StoredJob {
   const env = { MODULES: String(variant % 2).repeat(15_000), SLURM_JOB_DEPENDENCY: String(variant) };
   return { ...jobOf(name, 1), principal, spec: { name, script: `#!${String(variant % 3).repeat(2000)}`, env } };
@@ -101,10 +85,9 @@ function batchJob(name: string, principal: string, variant: number): StoredJob {
 test('equal environments and scripts are stored once, and count once for each principal', () => {
   const jobs = Array.from({ length: 1000 }, (_, i) => batchJob(`j${i}`, i < 900 ? 'ann' : 'bob', 6 * i));
   const additions = jobs.map((job): JobOperation => ({ type: 'SET_JOB', job }));
-  const { registry, entries, form } = stored([[LARGE], additions]);
-  assert.ok(form.bytes - form.bytesOf('ops') < 400_000);
+  const { registry, entries, form } = stored([additions]);
+  assert.ok(form.bytes < 400_000);
   assert.ok(form.bytesOf('bob') > 17_000 && form.bytesOf('bob') < 60_000);
-  assert.equal(form.head().form, 5);
 
   const read = readRegistry([...entries], 'memory');
   assert.deepEqual(read.registry.jobs, registry.jobs);
@@ -128,20 +111,20 @@ test('a shared entry lasts as long as a job or version uses it', () => {
 
   fc.assert(
     fc.property(fc.array(fc.array(changes, { maxLength: 4 }), { minLength: 4 }), (batches) => {
-      const { registry, entries } = stored([[LARGE], ...batches]);
+      const { registry, entries } = stored(batches);
       const read = readRegistry([...entries], 'memory');
       assert.deepEqual(read.registry.jobs, registry.jobs);
 
       for (const removal of removals) applyToRegistry(read.registry, removal);
       for (const [key, value] of read.form.writesOf(removals)) if (value === null) entries.delete(key);
-      assert.deepEqual([...entries.keys()].sort(), ['head', 'job/large']);
+      assert.deepEqual([...entries.keys()].sort(), ['head']);
       assert.deepEqual([read.form.bytesOf('ann'), read.form.bytesOf('bob')], [0, 0]);
     }),
     { numRuns: seedCount(15) },
   );
 });
 
-test('awaited agents and deleted jobs need no later format than a restore', () => {
+test('awaited agents and deleted jobs are stored', () => {
   const unreported = ['A1' as AgentId];
   const deleted = [{ name: 'web', role: '*', principal: '' }];
   const { entries } = stored([
@@ -150,6 +133,5 @@ test('awaited agents and deleted jobs need no later format than a restore', () =
     [{ type: 'ADD_DELETED_JOBS', jobs: deleted }],
   ]);
 
-  const { form } = JSON.parse(Buffer.from(entries.get('head')!).toString()) as { form: number };
-  assert.deepEqual([form, readRegistry([...entries], 'memory').registry.jobs.lateAgents], [6, { unreported, deleted }]);
+  assert.deepEqual(readRegistry([...entries], 'memory').registry.jobs.lateAgents, { unreported, deleted });
 });

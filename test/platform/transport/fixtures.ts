@@ -13,8 +13,10 @@ import {
   type ListenOptions,
   NATIVE_HEADER,
   type Transport,
+  VERSION_HEADER,
 } from '../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
+import { PROTOCOL_VERSION } from '../../../src/protocol/versions.js';
 
 export const HOST = '127.0.0.1';
 
@@ -158,10 +160,10 @@ export async function rawSocket(t: TestContext, port: number): Promise<Socket> {
   return socket;
 }
 
-export function upgradeRequest(extra = ''): string {
+export function upgradeRequest(extra = '', version = PROTOCOL_VERSION): string {
   const key = randomBytes(16).toString('base64');
   const fields = `Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${key}`;
-  return `GET /link HTTP/1.1\r\nHost: x\r\n${fields}\r\n${extra}\r\n`;
+  return `GET /link HTTP/1.1\r\nHost: x\r\n${fields}\r\n${VERSION_HEADER}: ${version}\r\n${extra}\r\n`;
 }
 
 /** A raw socket after a manual WebSocket handshake, paused. */

@@ -130,25 +130,6 @@ test('[B90] a server with only the hash of a secret authenticates its principal,
   assert.equal(seen.subjects.length, 2);
 });
 
-test('[B90] a client of an older release learns why a server with hashes rejects it', () => {
-  const guard = createLinkAuthenticator({ credentials: new Map([['ops', quickHash('a secret')]]), timeoutMs: 5000 });
-  const sent: Message[] = [];
-  const link: Link = {
-    remote: '127.0.0.1:1',
-    protocolVersion: 2,
-    bufferedBytes: 0,
-    send(bytes) {
-      sent.push(...decodeFrame(bytes));
-      return 'sent';
-    },
-    close: () => undefined,
-  };
-  const begin = encodeFrame([{ type: 'AUTHENTICATE', principal: 'ops', nonce: new Uint8Array(32) }]);
-  guard(inbox().handlers, () => assert.fail('authenticated')).frame(link, begin);
-  const message = 'the server has only hashes of secrets, which needs a newer release of mete';
-  assert.deepEqual(sent, [{ type: 'AUTHENTICATION_FAILED', message }]);
-});
-
 test('[B90] a server that names a derivation, but does not know the secret, is rejected', async (t) => {
   const derivation = '$scrypt$ln=4,r=1,p=1$AAAAAAAAAAAAAAAAAAAAAA';
   const serveChallenge = async (how: string): Promise<string> => {

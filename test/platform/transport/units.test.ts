@@ -13,6 +13,7 @@ import { LinkTimeouts } from '../../../src/platform/transport/link-timeouts.js';
 import { DEFAULT_LIMITS, hostPort, linkUrl } from '../../../src/platform/transport/transport.js';
 import { addressText } from '../../../src/platform/transport/uws-text.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
+import { PROTOCOL_VERSION } from '../../../src/protocol/versions.js';
 import { until } from '../../wait.js';
 import { connected, HOST, linkPorts, listening, parseFrames, rawLink, REAL, Recorder } from './fixtures.js';
 import { specifierOf, textArguments } from '../../base/child-program.js';
@@ -101,7 +102,7 @@ for (const transport of REAL) {
     relay.once('connection', (near) => {
       near.once('data', (request: Buffer) => {
         const key = /Sec-WebSocket-Key: (.*)\r\n/i.exec(request.toString())![1]!;
-        const head = 'HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade';
+        const head = `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nmete-protocol: ${PROTOCOL_VERSION}`;
         near.write(`${head}\r\nSec-WebSocket-Accept: ${acceptKey(key)}\r\n\r\n`);
       });
       t.after(() => near.destroy());

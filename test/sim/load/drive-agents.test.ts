@@ -72,7 +72,7 @@ test('an agent waits for a master that is not ready, and reports persistent reje
   for (const reason of [...passing, 'the connection was lost']) end(reason);
   assert.deepEqual(refusals, []);
   const refusal = 'the agent is not authenticated';
-  for (let i = 0; i < 3; i++) end(refusal, ['no such role'], { protocolVersion: 6 });
+  for (let i = 0; i < 3; i++) end(refusal, ['no such role'], { isRefused: true });
   assert.deepEqual(refusals.splice(0), [refusal, 'no such role']);
 
   end('a text with the word domain');

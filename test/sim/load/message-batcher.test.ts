@@ -5,8 +5,8 @@ import { createMessageBatcher } from '../../../src/sim/load/message-batcher.js';
 import { createMeasures } from '../../../src/sim/load/measures.js';
 import { decodeFrame } from '../../../src/protocol/codec/codec.js';
 import { reconcileCalls } from '../../../src/protocol/messages/reconcile-calls.js';
-import { type AgentId, FIRST_VERSION, type FrameworkId, type TaskId } from '../../../src/protocol/schema/schema.js';
-import { limitsAt } from '../../../src/protocol/versions.js';
+import { type AgentId, type FrameworkId, OLDEST_VERSION, type TaskId } from '../../../src/protocol/schema/schema.js';
+import { PROTOCOL_VERSION } from '../../../src/protocol/versions.js';
 import type { SendResult } from '../../../src/base/link.js';
 import { statusMessage, type StatusRow } from '../../../src/sim/workloads/model/simulated-agent.js';
 import { openLink } from '../../builders.js';
@@ -19,14 +19,12 @@ test('a framework can reconcile 300,000 tasks at once, in frames that every rele
     frames.push(frame);
     return 'sent';
   };
-  box.link = openLink({ send, protocolVersion: FIRST_VERSION });
+  box.link = openLink({ send });
   const agentId = '8ed698fd-563a-49ca-9741-7ffb0b86f54f-S12345' as AgentId;
   const tasks = Array.from({ length: 300_000 }, (_, i) => ({ taskId: `batch-1.${i}` as TaskId, agentId }));
   reconcileCalls(tasks).forEach(box.send);
   await new Promise(setImmediate);
-  const { frameBytes } = limitsAt(FIRST_VERSION);
-  assert.ok(measures.counts.bytesOut > frameBytes, 'one frame would be too long');
-  assert.ok(frames.every(({ length }) => length <= frameBytes));
+  assert.ok(frames.length > 1, 'one frame would have too many values');
   const asked = frames.flatMap(decodeFrame).flatMap((call) => (call.type === 'RECONCILE' ? call.tasks! : []));
   assert.equal(asked.length, tasks.length);
   assert.deepEqual(asked.at(-1), tasks.at(-1));
@@ -43,7 +41,7 @@ test('statuses that are written as columns arrive as their messages, in order, i
     ordinal: 70_000,
     serial: 1000 * i,
   }));
-  for (const protocolVersion of [1, 2, 3]) {
+  for (const protocolVersion of [OLDEST_VERSION, PROTOCOL_VERSION]) {
     const frames: Uint8Array[] = [];
     const box = createMessageBatcher(createMeasures()).open();
     box.link = openLink({ send: (frame) => (frames.push(frame), 'sent'), protocolVersion });

@@ -7,7 +7,7 @@ import { respondText } from '../../../platform/http/responses.js';
 import { accepts } from '../../../platform/http/negotiation.js';
 import type { RouteHandler } from '../../../platform/http/router.js';
 import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../platform/http/v1-call.js';
-import { upgradeMessage } from '../../../protocol/legacy-text.js';
+import { withEndsInCall } from '../../../protocol/messages/exit-text.js';
 import type { ExecutorCall } from '../../../protocol/messages/messages.js';
 import { LIMITS } from '../../../protocol/schema/schema.js';
 import type { V1Call } from '../../../protocol/v1/calls.js';
@@ -59,14 +59,14 @@ export function executorEndpoint({ state, driver, access }: ExecutorEndpointOpti
     const impostor = subject === null ? null : validateClaims(subject, namesOf(executor));
     if (impostor !== null) return respond(403, impostor);
     if (message?.type === 'EXECUTOR_SUBSCRIBE') {
-      driver.receive(openExecutorStream(exchange, codec!, streamOptions), upgradeMessage(message));
+      driver.receive(openExecutorStream(exchange, codec!, streamOptions), withEndsInCall(message));
       return;
     }
     // The calls of an executor are valid while it is disconnected.
     const link = executor.link ?? executor.formerLink;
     if (executor.state === 'REGISTERING' || link === null) return respond(403, 'Executor is not subscribed');
     if (message === null) return respond(501, '');
-    const result = driver.receive(link, upgradeMessage(message));
+    const result = driver.receive(link, withEndsInCall(message));
     if (result === 'stopped') return respond(503, 'The agent is shutting down');
     if (result === 'refused') return respond(503, 'Too many queued calls');
     return respond(202, '');

@@ -1,19 +1,19 @@
 /** The backup file of a registry: JSON, readable for administrators. */
 import { existsSync, readFileSync } from 'node:fs';
-import { defined } from '../../../base/defined.js';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { checkJsonLimits, maxStoredValues } from '../../../base/parse-limits.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
-import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
+import { migrateJobs } from '../../../protocol/stored/migrations/jobs.js';
+import { migrateBackup } from '../../../protocol/stored/migrations/registry.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import {
   type RegistrySnapshot,
   restoreRegistry,
   snapshotRegistry,
 } from '../../../protocol/stored/registry-snapshot.js';
-import { REGISTRY_FORM, snapshotForm } from '../../../protocol/stored/registry-form.js';
+import { REGISTRY_FORM } from '../../../protocol/stored/registry-form.js';
 
 export interface RegistryBackup {
   /** Identifies the file type. */
@@ -24,16 +24,14 @@ export interface RegistryBackup {
   /** The last master that wrote to it. */
   readonly leader: MasterInfo | null;
   readonly registry: RegistrySnapshot;
-  /** Releases before 0.7.0 ignore them here, and would reject them in `registry`. */
-  readonly deletedJobs?: readonly DeletedJob[];
 }
 
 export function backupOf(registry: Registry, leader: MasterInfo | null, version: number): RegistryBackup {
-  // Each restore records its own time, and releases before 0.3.0 would reject the field.
+  // A restore records its own time, and waits for the agents anew. Only the deleted jobs must outlast it.
   const { jobRestore: _restore, lateAgents, ...snapshot } = snapshotRegistry(registry);
-  const deleted = defined({ deletedJobs: lateAgents?.deleted });
+  const deleted = lateAgents?.deleted === undefined ? {} : { lateAgents: { deleted: lateAgents.deleted } };
 
-  return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot, ...deleted };
+  return { mete: 'registry', form: REGISTRY_FORM, version, leader, registry: { ...snapshot, ...deleted } };
 }
 
 /**
@@ -79,7 +77,7 @@ export function readBackup(path: string): Registry {
     throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason, hint: 'give the path of a backup', cause });
   }
   const backup = parse(path, decodeText(bytes, { field: 'file', value: path }));
-  const { mete, form, registry, deletedJobs } = backup;
+  const { mete, form } = backup;
   if (mete !== 'registry') throw noBackup(path, 'it is not a registry backup');
   if (typeof form === 'number' && form > REGISTRY_FORM) {
     const hint = 'use the version of mete that wrote it, or a later one';
@@ -91,8 +89,11 @@ export function readBackup(path: string): Registry {
     });
   }
 
-  if (deletedJobs === undefined) return restoreRegistry(registry);
-  return restoreRegistry({ ...(registry as object), lateAgents: { deleted: deletedJobs } });
+  if (form === REGISTRY_FORM) return restoreRegistry(backup['registry']);
+
+  const registry = restoreRegistry(migrateBackup(backup));
+  migrateJobs(registry.jobs);
+  return registry;
 }
 
 function parse(path: string, text: string): Readonly<Record<string, unknown>> {

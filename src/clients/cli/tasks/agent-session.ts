@@ -13,7 +13,6 @@ import { withExitCode } from '../../../base/start-error.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
 import { factsOfResponse } from '../../../protocol/error-header.js';
-import { exitIn } from '../../../protocol/legacy-text.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
@@ -99,16 +98,15 @@ class AgentClient {
     const { statusCode = 0 } = response;
     const reason = (await readText(response)).trim() || `status ${statusCode}`;
     const code = CODES[statusCode] ?? 'NOT_AVAILABLE';
-    const facts = factsOfResponse(response.headers, reason);
+    const facts = factsOfResponse(response.headers);
     // The reason of such a denial names the permission.
     const permission = facts.kind === 'ACL_DENIED' ? 'this permission' : acl;
     const missing = `the principal needs ${permission} in the ACLs of the master or agent`;
     const hint = statusCode === 403 ? missing : HINTS[statusCode];
     const detail = { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log', facts };
     const error = new MeteError(code, detail);
-    // Older agents do not send the header.
     const header = response.headers[EXIT_CODE_HEADER];
-    return withExitCode(error, header === undefined ? exitIn(reason).exitCode : Number(header));
+    return withExitCode(error, header === undefined ? undefined : Number(header));
   }
 
   /** Opens a request with a streamed body. */

@@ -1,5 +1,4 @@
 /** The scheduler core. Cores that contain a scheduler call `stepScheduler`. */
-import { factsInError } from '../../../protocol/legacy-text.js';
 import type { SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { call, statusesOfDropped, stop } from './calls.js';
 import type { Effects, Notice, SchedulerEffect, SchedulerInput } from './events.js';
@@ -64,7 +63,7 @@ function received(state: SchedulerState, message: SchedulerEvent, effects: Effec
       break;
     case 'ERROR':
       stop(state, true, message.message, effects);
-      return [{ ...message, facts: message.facts ?? factsInError(message.message) }];
+      return [{ ...message, facts: message.facts ?? {} }];
     case 'HEARTBEAT':
       if (message.othersWait === undefined) return NOTHING;
       break;

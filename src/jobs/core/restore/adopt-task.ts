@@ -1,7 +1,7 @@
 /** Makes a task that an agent has reported the task of an instance, as if this controller had launched it. */
 import { call } from '../../../framework/driver/core/calls.js';
 import type { Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { rangeOf, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';

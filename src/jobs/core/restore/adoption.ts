@@ -15,7 +15,7 @@
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isRecurring } from '../after.js';
 import { runsSpec } from '../changed-fields.js';

@@ -1,7 +1,7 @@
 /** Finds the run of each job that the newest evidence belongs to, and adds the jobs that the backup lacks. */
 import { defined } from '../../../base/defined.js';
 import { runningIndexOf } from '../../../master/core/tasks/ranges.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { awaitedJobsOf, inputsFor, isRecurring, predecessorsOf } from '../after.js';
 import { runsSpec, workHashOf } from '../changed-fields.js';

@@ -2,7 +2,7 @@
 import { hasEnded, outcomeOf } from '../../../framework/task/core/outcome.js';
 import type { Task } from '../../../master/core/state.js';
 import { indicesOf } from '../../../master/core/tasks/ranges.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { rangeIdsOf, rangeOf } from '../../../protocol/messages/ranges.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';

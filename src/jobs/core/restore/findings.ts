@@ -3,7 +3,7 @@
  * (agent-watch.ts). All controllers share it, since a job may have changed its principal.
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';

@@ -2,7 +2,7 @@
  * A service with volumes never returns to the version of a backup by itself: a later version may have changed the
  * format of the data. The service is held instead. Its instances keep running until a user says which version applies.
  */
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { SPEC_HASH_LABEL, workHashOf } from '../changed-fields.js';

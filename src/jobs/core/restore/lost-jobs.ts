@@ -5,7 +5,7 @@
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
 import { MAX_INDICES, parseIndices, printIndices } from '../../../base/index-set.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';

@@ -1,5 +1,5 @@
 /** Which of the volumes that agents have under the name of a job are its own. */
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { StoredVolume } from '../../../protocol/stored/jobs.js';
 import { isLost } from '../policies.js';
 import { type ControllerState, type Job, roleOf } from '../state.js';

@@ -3,7 +3,7 @@
  * has, so evidence may come twice, and in any order.
  */
 import { outcomeOf } from '../../../framework/task/core/outcome.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { allUsed, isRecurring } from '../after.js';

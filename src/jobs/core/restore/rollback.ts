@@ -14,7 +14,7 @@
  * for the report of its own agent (early-offers.ts).
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
@@ -167,8 +167,7 @@ export class RollbackWatch {
     this.examined.add(agent.id);
     if (agent.reregisteredMs === null) return;
 
-    // The registry does not list the volumes of agents before 0.4.0.
-    const volumes = agent.hasTokens ? (this.master.identities.get(agent.id)?.volumes ?? []) : [];
+    const volumes = this.master.identities.get(agent.id)?.volumes ?? [];
     const newVolumes = volumes.map(({ id }) => id).filter((id) => this.isUnexplained(id) && !this.volumes.has(id));
     const tasks = [...agent.tasks].filter(
       ({ id, framework }) => framework.info.runsJobs === true && ownerIn(id) !== null,

@@ -119,7 +119,6 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     operations: new Map(),
     pinged: false,
     openPings: 0,
-    hasTokens: call.lineage !== undefined,
   };
 }
 

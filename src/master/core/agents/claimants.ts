@@ -10,8 +10,6 @@ export interface Claimant {
   readonly hostname: string;
   readonly ip: string;
   readonly port: number;
-  /** Whether the claimant has sent identity tokens. Agents before 0.4.0 have none. */
-  readonly hasTokens: boolean;
   /** The ids of the claimant's persistent volumes. */
   readonly volumes: readonly string[];
   /** Whether the claimant can give up the id without an operator's decision, since it would lose no tasks or data. */

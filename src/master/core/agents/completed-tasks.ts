@@ -6,7 +6,6 @@
  * an equal part of `maxReportedTasks`. The exception is agents whose reports the job controller needs before it can
  * launch tasks: they are asked at once (`isUrgent`).
  */
-import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -58,14 +57,14 @@ function isUrgent(state: MasterState, id: AgentId): boolean {
 }
 
 /**
- * Asks an agent for its completed tasks. Returns false if the agent is unknown, or its version cannot report them. A
- * disconnected agent is asked again when it reconnects.
+ * Asks an agent for its completed tasks. Returns false if the agent is unknown. A disconnected agent is asked
+ * again when it reconnects.
  */
 function requestReport(state: MasterState, id: AgentId, effects: MasterEffect[]): boolean {
-  const { reports, agents, links } = state;
+  const { reports, agents } = state;
   const agent = agents.get(id);
   reports.unrequested.delete(id);
-  if (agent === undefined || (agent.link !== null && links.get(agent.link)?.isOlder === true)) return false;
+  if (agent === undefined) return false;
 
   reports.requested.add(id);
   toAgent(agent, { type: 'LIST_COMPLETED_TASKS', limit: limitOf(state) }, effects);
@@ -111,7 +110,7 @@ export function completedTasksReported(
   if (!reports.requested.delete(agent.id)) return;
   const refusal = call.tasks.length > TASKS_PER_STEP ? 'too many tasks' : validateCompletedTasks(call, agent.id);
   if (refusal !== null) return warn(effects, 'ignoring completed tasks', { agent: agent.id, reason: refusal });
-  const infos = new Map(call.frameworks.map((info) => [info.id, withRunsJobs(info, info.name)]));
+  const infos = new Map(call.frameworks.map((info) => [info.id, info]));
   for (const reported of call.tasks) {
     const { frameworkId, taskId } = reported;
     const { framework, tasks } = receivedOf(state, frameworkId, infos.get(frameworkId)!);

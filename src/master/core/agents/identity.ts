@@ -93,9 +93,8 @@ export function formerIdOf(state: MasterState, link: LinkRecord, call: Registrat
 function isDispensable(call: Registration): boolean {
   if (call.type === 'REGISTER_AGENT') return false;
 
-  // A machine with volumes loses its agent id only by an operator's decision. Agents before 0.4.0 (which send no
-  // `lineage`) cannot wait for such a decision, so treat them as having no volumes. The data stays on their disks.
-  const hasData = call.lineage !== undefined && volumeIdsOf(call).size > 0;
+  // A machine with volumes loses its agent id only by an operator's decision.
+  const hasData = volumeIdsOf(call).size > 0;
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
 
@@ -126,11 +125,7 @@ export function checkIdentity(
   if (isPlausible && (agent?.link == null || isSameProcess)) return true;
 
   const { hostname, port = 0 } = call.agentInfo;
-  const facts = {
-    hasTokens: call.lineage !== undefined,
-    volumes: [...volumeIdsOf(call)],
-    isDispensable: isDispensable(call),
-  };
+  const facts = { volumes: [...volumeIdsOf(call)], isDispensable: isDispensable(call) };
   const claimant: Claimant = { agentId: id, hostname, ip, port, ...facts, stage: 'probing', awaitedPongs: 0 };
   for (const [other, one] of state.claimants) {
     if (one.ip === ip && one.port === port && one.hostname === hostname && other < link.id)
@@ -185,15 +180,14 @@ function refuse(link: LinkId, claimant: Claimant, effects: MasterEffect[]): void
   });
 }
 
-function respond(link: LinkId, { agentId, stage, hasTokens }: Claimant, effects: MasterEffect[]): void {
-  if (stage === 'dismissed') dismiss(link, agentId, hasTokens, effects);
-  else if (stage === 'refused' && hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT' }, effects);
+function respond(link: LinkId, { agentId, stage }: Claimant, effects: MasterEffect[]): void {
+  if (stage === 'dismissed') dismiss(link, agentId, effects);
+  else if (stage === 'refused') toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT' }, effects);
 }
 
-/** Makes a machine give up an agent id. An agent before 0.4.0 is shut down instead, which makes it forget the id. */
-function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: MasterEffect[]): void {
-  if (hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'RENOUNCE' }, effects);
-  else toLink(link, { type: 'SHUTDOWN_AGENT', message: OTHER_DIRECTORY }, effects);
+/** Makes a machine give up an agent id. */
+function dismiss(link: LinkId, agentId: AgentId, effects: MasterEffect[]): void {
+  toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'RENOUNCE' }, effects);
 }
 
 /**
@@ -203,7 +197,7 @@ function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: Ma
  */
 export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {
   const isNewMachine = call.type === 'REREGISTER_AGENT' && call.isRenamed === true && isDispensable(call);
-  if (isNewMachine) dismiss(link.id, id, true, effects);
+  if (isNewMachine) dismiss(link.id, id, effects);
   return isNewMachine;
 }
 
@@ -226,7 +220,7 @@ export function resolveConflict(
   if (chosen === null || agent === undefined) return;
 
   if (agent.link !== null) {
-    dismiss(agent.link, id, agent.hasTokens, effects);
+    dismiss(agent.link, id, effects);
     closeLink(state, agent.link, OTHER_DIRECTORY, effects);
     disconnectAgent(state, agent, effects);
   }

@@ -1,9 +1,6 @@
 /**
  * Binds each agent id to the principal that registered it, so that one machine's credentials cannot be used to
  * impersonate another agent. The bindings are stored in the registry.
- *
- * Old masters cannot read a registry that has bindings, so bindings are stored only for upgraded agents. This is safe
- * because masters are upgraded first: by the time an agent is upgraded, no old master is left.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { LinkRecord, MasterState } from '../state.js';
@@ -23,10 +20,10 @@ export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: L
  */
 export function bindPrincipal(
   { agentPrincipals }: MasterState,
-  { principal, isOlder }: LinkRecord,
+  { principal }: LinkRecord,
   id: AgentId,
 ): { readonly principal?: string } {
-  if (principal === null || isOlder || agentPrincipals.get(id) === principal) return {};
+  if (principal === null || agentPrincipals.get(id) === principal) return {};
   agentPrincipals.set(id, principal);
   return { principal };
 }

@@ -2,7 +2,7 @@
  * Compares the tasks and executors that a reregistering agent reports with the master's records. The master adds any
  * that it does not know, and removes or reconciles any that the agent does not report.
  */
-import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { hasUnacknowledgedStarts, isStart } from '../../../protocol/messages/unacknowledged-starts.js';

@@ -5,10 +5,8 @@
  */
 import { withFields } from '../../../base/with-fields.js';
 import { MeteError } from '../../../base/errors.js';
-import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { storedAgentInfo } from '../../../protocol/stored/registry-form.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -119,17 +117,9 @@ export function readmit(state: MasterState, link: LinkRecord, call: Call, effect
   const known = state.agents.get(id)?.info ?? state.recoveredAgents.get(id);
   const owner = bindPrincipal(state, link, id);
   const type = known === undefined ? 'MARK_AGENT_REACHABLE' : 'UPDATE_AGENT';
-  const isStored = known !== undefined && isUnchanged(known, agentInfo) && owner.principal === undefined;
+  const isStored = known !== undefined && equalMessages(known, agentInfo) && owner.principal === undefined;
   if (isStored) readmissionStored(state, link.id, call, true, effects);
   else storeInRegistry(state, { type, agentInfo, ...owner }, continuation, effects);
-}
-
-/**
- * Whether the agent's new description equals the one that the master knows. If `known` was read from the registry, it
- * may lack newer fields, so it is also compared with the stored form of `agentInfo`.
- */
-function isUnchanged(known: AgentInfo, agentInfo: AgentInfo): boolean {
-  return equalMessages(known, agentInfo) || equalMessages(known, storedAgentInfo(agentInfo));
 }
 
 function shutDown(state: MasterState, link: LinkRecord, message: string, effects: MasterEffect[]): void {
@@ -219,7 +209,7 @@ function recoverFrameworks(state: MasterState, call: Call, effects: MasterEffect
   for (const frameworkInfo of call.frameworks ?? []) {
     const { id } = frameworkInfo;
     if (id === undefined || state.frameworks.has(id) || isRemovedFramework(state, id)) continue;
-    const reported = withFields(withRunsJobs(frameworkInfo, frameworkInfo.name), { id });
+    const reported = withFields(frameworkInfo, { id });
     startFailoverTimeout(state, addFramework(state, reported, NO_OPTIONS, null), effects);
   }
 }
@@ -309,7 +299,6 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;
-  agent.hasTokens = call.lineage !== undefined;
   awaitDevices(state, agent);
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;

@@ -174,8 +174,7 @@ export function updateFramework(
 
 /**
  * Sends an updated FrameworkInfo to the agents that run the framework's tasks or executors. The other agents can wait,
- * since each launch carries the info. The exception is agents of older releases (`keepsFrameworkInfo`): they may ignore
- * the info in a launch, so all of them get the update now, as in Mesos.
+ * since each launch carries the info.
  */
 export function sendFrameworkInfo(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const message = { type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: framework.info } as const;
@@ -183,10 +182,7 @@ export function sendFrameworkInfo(state: MasterState, framework: Framework, effe
   for (const { agent } of framework.tasks.values()) hosts.add(agent);
   for (const { agent } of framework.executors) hosts.add(agent);
 
-  for (const agent of state.agents.values()) {
-    const keepsInfo = agent.link !== null && state.links.get(agent.link)?.keepsFrameworkInfo === true;
-    if (keepsInfo || hosts.has(agent)) toAgent(agent, message, effects);
-  }
+  for (const agent of state.agents.values()) if (hosts.has(agent)) toAgent(agent, message, effects);
 }
 
 export function activateFramework(state: MasterState, framework: Framework): void {

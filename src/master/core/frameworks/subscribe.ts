@@ -5,7 +5,7 @@
 import { defined } from '../../../base/defined.js';
 import { plainRejection, type Rejection } from '../../../base/error-facts.js';
 import { withFields } from '../../../base/with-fields.js';
-import { nameOfOutsider } from '../../../protocol/legacy-text.js';
+import { nameOfOutsider } from '../../../protocol/job-identity.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { hasUnacknowledgedStarts } from '../../../protocol/messages/unacknowledged-starts.js';

@@ -156,10 +156,7 @@ export function convertAgent(
   agent.checkpointed = agent.total.filter(needsCheckpointing);
   if (operation.type !== 'RESERVE' && operation.type !== 'UNRESERVE') noteIdentity(state, agent, effects);
 
-  // Agents up to protocol version 2 get the full list of their reservations and volumes instead of the operation.
-  const isOlder = agent.link !== null && state.links.get(agent.link)?.isOlder === true;
-  if (isOlder) sendCheckpointed(agent, effects);
-  else toAgent(agent, { type: 'APPLY_OPERATION', operation }, effects);
+  toAgent(agent, { type: 'APPLY_OPERATION', operation }, effects);
 }
 
 export function sendCheckpointed(agent: Agent, effects: MasterEffect[]): void {

@@ -11,9 +11,10 @@
  * A block depends on no other, so a corrupted one costs only its own records.
  */
 import { crc32 } from '../../../base/crc32.js';
-import { exitIn, launchMsIn, withRunsJobs } from '../../../protocol/legacy-text.js';
-import { type CommandExit, exitOf, NO_EXIT } from '../../../protocol/messages/command-exit.js';
+import { launchMsIn } from '../../../protocol/launch-time.js';
+import { type CommandExit, NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
+import { migrateExit, migrateOwner } from '../../../protocol/stored/migrations/history.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { type Gap, type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 
@@ -32,7 +33,7 @@ const PORTION = 512;
 const LOST = 1;
 const GAPS = 2;
 
-/** Flags of rows only. Releases set none of them, and ignore them. */
+/** Flags of rows only. */
 const HAS_EXIT_CODE = 4;
 const HAS_SIGNAL = 8;
 const HAS_NO_EXIT = 16;
@@ -251,7 +252,7 @@ function partsOf(bytes: Buffer): Parts {
   const tables = JSON.parse(bytes.toString('utf8', tablesAt, agentsAt)) as Tables;
   return {
     rows: viewOf(bytes.subarray(HEADER_BYTES, tablesAt)),
-    tables: { ...tables, owners: tables.owners.map((owner) => withRunsJobs(owner, owner.framework)) },
+    tables: { ...tables, owners: tables.owners.map(migrateOwner) },
     agents: bytes.subarray(agentsAt, namesAt),
     names: bytes.subarray(namesAt),
   };
@@ -332,7 +333,7 @@ class Cursor implements HistoryRecord {
     if ((flags & HAS_EXIT_CODE) !== 0) return { exitCode: flags >> 8 };
     if ((flags & HAS_SIGNAL) !== 0) return { signal: flags >> 8 };
     if ((flags & HAS_NO_EXIT) !== 0) return NO_EXIT;
-    return exitOf({ state: this.state, ...exitIn(this.message) });
+    return migrateExit(this.state, this.message);
   }
 
   get launchedMs(): number {

@@ -1,8 +1,6 @@
 /** A master on real sockets, an agent on a native connection, and v1 frameworks that write raw HTTP. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import type { TestContext } from 'node:test';
-import { WebSocket } from 'ws';
 import { TypeScriptEngine } from '../../../../src/allocator/engine/typescript-engine.js';
 import type { Link } from '../../../../src/base/link.js';
 import { type MasterOptions, startMaster } from '../../../../src/daemon/start-master.js';
@@ -16,7 +14,6 @@ import { parseResources } from '../../../../src/resources/parse-text.js';
 import { linkUrl } from '../../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../../src/platform/transport/ws-transport.js';
 import { beforeClosing, leaveAll, RawConnection, request, type RawAnswer, type RawHead } from './raw-http.js';
-import { openLink } from '../../../builders.js';
 
 export const PATH = '/api/v1/scheduler';
 export const JSON_LINE = 'Content-Type: application/json';
@@ -89,22 +86,6 @@ export class NativePeer {
     return this;
   }
 
-  /** Processes of the first release connect without a version. */
-  async openReleased(t: TestContext, port: number): Promise<this> {
-    const socket = new WebSocket(linkUrl('127.0.0.1', port), { perMessageDeflate: false });
-    socket.on('message', (bytes: Buffer) => decodeFrame(bytes).forEach((message) => this.received(message)));
-    await once(socket, 'open');
-    this.link = openLink({
-      send: (frame) => {
-        socket.send(frame);
-        return 'sent';
-      },
-      close: () => socket.close(),
-    });
-    beforeClosing(t, () => this.leave());
-    return this;
-  }
-
   private received(message: Message): void {
     if (message.type === 'PING') this.send({ type: 'PONG' });
     else this.inbox.push(message);
@@ -137,11 +118,6 @@ export class TestAgent extends NativePeer {
     alsoAble: readonly string[] = [],
   ): Promise<TestAgent> {
     return (await new TestAgent().open(t, port)).register(text, more, alsoAble);
-  }
-
-  /** An agent of the first release. */
-  static async joinReleased(t: TestContext, port: number): Promise<TestAgent> {
-    return (await new TestAgent().openReleased(t, port)).register('cpus:4;mem:4096');
   }
 
   private async register(text: string, more: Partial<AgentInfo> = {}, alsoAble: readonly string[] = []): Promise<this> {

@@ -52,28 +52,6 @@ test('[D7] [D8] [D20] [D28] [D37] [D41] [D60] a task from its offer to its ackno
   assert.deepEqual((await agent.next('STATUS_UPDATE_ACKNOWLEDGEMENT')).uuid, uuid);
 });
 
-test('a task too large for an agent of the first release is rejected, and the agent stays connected', async (t) => {
-  const { port } = await master(t);
-  const agent = await TestAgent.joinReleased(t, port);
-  const framework = await TestFramework.start(t, port);
-  const [offer] = await framework.offers();
-  // Eight megabytes each; together they exceed the frame size of such an agent.
-  const data = 'A'.repeat(11_184_808);
-  const resources = [scalar('cpus', '0.1'), scalar('mem', 32)];
-  const own = { executor_id: { value: 'e' }, command: { value: 'x' }, data, resources };
-  const long = { ...task('long', agent), data, command: undefined, executor: own };
-  await framework.accepted('ACCEPT', launch(offer!, long));
-  const { status } = await framework.body<{ status: Json }>('UPDATE');
-  assert.deepEqual([status.state, status.reason], ['TASK_ERROR', 'REASON_TASK_INVALID']);
-  assert.match(String(status.message), /too large: it has \d{8} bytes, and the receiver accepts at most 16777216/);
-  await framework.accepted('REVIVE');
-  const [whole] = await framework.offers();
-  const cpus = (whole!.resources as { name: string; scalar: Json }[]).find(({ name }) => name === 'cpus');
-  assert.deepEqual(cpus!.scalar, { value: 4 }, 'no resources are allocated');
-  await framework.accepted('ACCEPT', launch(whole!, task('short', agent)));
-  assert.equal((await agent.next('RUN_TASK')).task.taskId, 'short');
-});
-
 test('[D20] [D60] an ACCEPT of an invalid offer gets 202; the tasks are lost, without a uuid', async (t) => {
   const { port } = await master(t);
   const agent = await TestAgent.join(t, port);

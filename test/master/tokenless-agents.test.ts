@@ -1,9 +1,7 @@
-/** The identity and the record of agents before 0.4.0, which have no tokens. */
+/** The identity and the record of agents without tokens, such as simulated ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { conflictsIn } from '../../src/master/core/agents/claimants.js';
-import { snapshotForm } from '../../src/protocol/stored/registry-form.js';
-import { snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';
 import { ABLE, asAgent, resources, World } from './harness.js';
 
 const VOLUME = {
@@ -22,17 +20,16 @@ function withDatabase() {
   return { world, agent: world.agent('cpus:1', registration('db1')) };
 }
 
-test('the clone of a connected older agent is shut down, and older masters can still read the registry', () => {
+test('the clone of a connected agent does not get its id', () => {
   const { world, agent } = withDatabase();
   const clone = world
     .agentLink('10.0.0.6')
     .send({ ...registration('db1', { id: agent.id }), type: 'REREGISTER_AGENT' });
-  assert.deepEqual(clone.types(), ['SHUTDOWN_AGENT']);
+  assert.equal(clone.takeOne('AGENT_CONFLICT').action, 'WAIT');
   assert.equal(world.state.agents.get(agent.id)!.link, agent.link);
-  assert.equal(snapshotForm(snapshotRegistry(world.registry)), 1);
 });
 
-test('an older agent with a volume gets its id back at its address', () => {
+test('an agent with a volume gets its id back at its address', () => {
   const { world, agent } = withDatabase();
   agent.send({ type: 'UNREGISTER_AGENT', agentId: agent.id });
   assert.equal(world.agent('cpus:1', registration('db1')).id, agent.id);
@@ -42,7 +39,7 @@ test('under another name, it gets its id back only from an operator', () => {
   const { world, agent } = withDatabase();
   agent.close();
   const renamed = world.agentLink('10.0.0.6').send(registration('db2'));
-  assert.deepEqual([renamed.types(), conflictsIn(world.state.claimants).length], [[], 1]);
+  assert.deepEqual([renamed.types(), conflictsIn(world.state.claimants).length], [['AGENT_CONFLICT'], 1]);
 
   assert.equal(world.operator({ type: 'RESOLVE_AGENT', agentId: agent.id, keep: 'db2' }).status, 200);
   assert.equal(renamed.send(registration('db2')).takeOne('AGENT_REGISTERED').agentId, agent.id);

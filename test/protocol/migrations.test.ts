@@ -1,0 +1,161 @@
+/** Stored data of earlier releases is read in today's form. test/compat/stored-data.test.ts opens real data. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MasterInfo } from '../../src/protocol/messages/framework.js';
+import type { CheckpointRecord } from '../../src/protocol/stored/checkpoint.js';
+import { migrateRecord } from '../../src/protocol/stored/migrations/checkpoint.js';
+import { migrateJobs } from '../../src/protocol/stored/migrations/jobs.js';
+import { migrateEvent } from '../../src/protocol/stored/migrations/journal.js';
+import { migrateBackup } from '../../src/protocol/stored/migrations/registry.js';
+import { type Digest, digestOf, plus, printDigest } from '../../src/protocol/stored/registry-digest.js';
+import { readRegistry, REGISTRY_FORM } from '../../src/protocol/stored/registry-form.js';
+import { restoreRegistry } from '../../src/protocol/stored/registry-snapshot.js';
+
+const LEADER = { id: 'M1', ip: 0, port: 5050 } as MasterInfo;
+const DELETED = [{ name: 'gone', role: '*' }];
+
+function jobOf(name: string, spec: object = {}, more: object = {}) {
+  return {
+    spec: { name, command: 'new', ...spec },
+    revision: 2,
+    version: 2,
+    createdMs: 1e12,
+    changedMs: 2e12,
+    ...more,
+  };
+}
+
+const PREVIOUS = { spec: { name: 'web', command: 'old' }, revision: 2 };
+const VERSION = { revision: 1, spec: PREVIOUS.spec, healthy: true, replacedMs: 2e12 };
+
+/** The entries of a registry as a release has stored them. */
+function entriesOf(head: object, values: Record<string, unknown>): Map<string, Uint8Array> {
+  const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+  const entries = new Map(Object.entries(values).map(([key, value]) => [key, encode(value)]));
+  const sum = [...entries].reduce<Digest>((all, [key, value]) => plus(all, digestOf(key, value)), [0, 0]);
+  return entries.set('head', encode({ ...head, entries: entries.size, digest: printDigest(sum) }));
+}
+
+/** The jobs in some entries. Checks that the first write of a leader stores them in today's format. */
+function opened(head: object, values: Record<string, unknown>) {
+  const entries = entriesOf(head, values);
+  const { registry, form } = readRegistry([...entries], 'test');
+  const writes = form.writesOfLeader(LEADER);
+  for (const [key, value] of writes) {
+    if (value === null) entries.delete(key);
+    else entries.set(key, value);
+  }
+
+  assert.equal(JSON.parse(Buffer.from(entries.get('head')!).toString()).form, REGISTRY_FORM);
+  assert.deepEqual(readRegistry([...entries], 'test').registry.jobs, registry.jobs);
+  return { ...registry.jobs, written: writes.map(([key]) => key).sort() };
+}
+
+test('ends of instances and lost notifications are read from their messages once, and only these are rewritten', () => {
+  const gang = 'it was stopped with its gang, since instance 2 failed: ';
+  const cases = [
+    ['FAILED', 'Command exited with status 3', { exitCode: 3 }],
+    ['WAITING', 'Command exited with status 0', { exitCode: 0 }],
+    ['FAILED', `${gang}Command terminated with signal Killed`, { signal: 9, failedWith: 2 }],
+    ['FAILED', `${gang}its health check failed: Command exited with status 1`, { failedWith: 2 }],
+  ] as const;
+  const { jobs, written } = opened(
+    { form: 6, lastingForm: 4 },
+    {
+      'job/a': jobOf('a', {}, { message: 'it was skipped; a notification was not delivered: down' }),
+      'instances/a/0': cases.map(([state, message], index) => ({ index, state, message })),
+      'job/b': jobOf('b'),
+      'instances/b/0': [{ index: 0, state: 'SUCCEEDED', message: 'Command exited with status 0' }],
+    },
+  );
+
+  const expected = cases.map(([state, message, fields], index) => ({ index, state, message, ...fields }));
+  assert.deepEqual([...jobs.get('a')!.instances.values()], expected);
+  assert.equal(jobs.get('a')!.job.notificationLost, true);
+  assert.deepEqual(written, ['head', 'instances/a/0', 'job/a', 'leader']);
+});
+
+test("the messages in today's format imply nothing", () => {
+  const instance = { index: 0, state: 'FAILED', message: 'Command exited with status 3' };
+  const { jobs } = opened({ form: REGISTRY_FORM }, { 'job/a': jobOf('a'), 'instances/a/0': [instance] });
+  assert.deepEqual(jobs.get('a')!.instances.get(0), instance);
+});
+
+test('the late agents that 0.7.0 has stored as a script get an entry of their own', () => {
+  const late = { unreported: ['S1'], deleted: DELETED };
+  const { lateAgents, written } = opened({ form: 5 }, { 'shared/late-agents': { script: JSON.stringify(late) } });
+  assert.deepEqual([lateAgents, written], [late, ['head', 'late-agents', 'leader', 'shared/late-agents']]);
+});
+
+test('a migration does not hide a corrupted entry', () => {
+  const entries = entriesOf({ form: 3 }, { 'job/web': jobOf('web', {}, { previous: 7 }) });
+  assert.throws(() => readRegistry([...entries], 'test'), { code: 'REGISTRY_CORRUPT' });
+
+  const changed = entriesOf({ form: 3 }, { 'job/web': jobOf('web') });
+  changed.set('job/web', entriesOf({}, { job: jobOf('web', { count: 2 }) }).get('job')!);
+  assert.throws(() => readRegistry([...changed], 'test'), { code: 'REGISTRY_CORRUPT' });
+});
+
+test('jobs of format 3 get their former version, their health, and the results of their predecessors', () => {
+  const after = (...names: string[]) => ({ after: Object.fromEntries(names.map((name) => [name, 'ended'])) });
+  const { jobs } = opened(
+    { form: 3 },
+    {
+      'job/web': jobOf('web', { restart: 'always' }, { previous: PREVIOUS }),
+      'instances/web/0': [{ index: 0, state: 'LAUNCHED', revision: 2, healthy: true }],
+      'job/good': jobOf('good'),
+      'instances/good/0': [{ index: 0, state: 'SUCCEEDED' }],
+      'job/half': jobOf('half', { count: 2 }),
+      'instances/half/0': [{ index: 0, state: 'SUCCEEDED' }],
+      'job/cut': jobOf('cut', { count: 2 }, { stopped: true }),
+      'job/nightly': jobOf('nightly', { schedule: '@daily' }, { runs: [{ state: 'FAILED', startedMs: 1e12 }] }),
+      'job/waits': jobOf('waits', after('web', 'good', 'half', 'cut', 'nightly')),
+      'job/ran': jobOf('ran', after('cut', 'removed')),
+      'instances/ran/0': [{ index: 0, state: 'SUCCEEDED' }],
+    },
+  );
+
+  const { job: web, versions } = jobs.get('web')!;
+  assert.deepEqual([web.wasHealthy, 'previous' in web, [...versions.values()]], [true, false, [VERSION]]);
+
+  const input = (succeeded: boolean, used: boolean) => ({ succeeded, used });
+  const [waits, ran] = [jobs.get('waits')!.job, jobs.get('ran')!.job];
+  assert.deepEqual(waits.inputs, { good: input(true, false), cut: input(false, false), nightly: input(false, false) });
+  assert.deepEqual(ran.inputs, { cut: input(false, true), removed: input(true, true) });
+  assert.deepEqual([waits.held, ran.held], [true, undefined]);
+});
+
+test('backups and the registries in journals are migrated, too', () => {
+  const instances = [{ index: 0, state: 'FAILED', message: 'Command exited with status 3' }];
+  const registry = { agents: [], jobs: [{ job: jobOf('web', {}, { previous: PREVIOUS }), instances }] };
+
+  const { jobs } = restoreRegistry(migrateBackup({ registry, deletedJobs: DELETED }));
+  migrateJobs(jobs);
+  const web = jobs.jobs.get('web')!;
+  assert.deepEqual(
+    [jobs.lateAgents, web.versions.get(1), web.instances.get(0)!.exitCode],
+    [{ deleted: DELETED }, VERSION, 3],
+  );
+
+  const recovered = restoreRegistry(migrateEvent({ type: 'RegistryRecovered', registry }).registry);
+  assert.deepEqual(recovered.jobs.jobs.get('web')!.versions.get(1), VERSION);
+});
+
+test('checkpoints and journals mark the framework of jobs, and statuses get their exits', () => {
+  const [jobs, other] = [
+    { user: 'root', name: 'mete jobs' },
+    { user: 'root', name: 'mete jobs (external)' },
+  ];
+  const marked = { ...jobs, runsJobs: true };
+  assert.deepEqual(migrateRecord({ type: 'FRAMEWORK', frameworkInfo: jobs }), {
+    type: 'FRAMEWORK',
+    frameworkInfo: marked,
+  });
+
+  const event = { type: 'MessageReceived', message: { type: 'REREGISTER_AGENT', frameworks: [jobs, other] } };
+  assert.deepEqual(migrateEvent(event).message.frameworks, [marked, other]);
+
+  const status = { taskId: 't', state: 'TASK_FAILED', message: 'Command exited with status 3' };
+  const recordOf = (given: object) => ({ type: 'UPDATE', update: { status: given } }) as CheckpointRecord;
+  assert.deepEqual(migrateRecord(recordOf(status)), recordOf({ ...status, exitCode: 3 }));
+});
