@@ -2,7 +2,7 @@
 import { counted } from '../../base/counted.js';
 import { hostPort } from '../../base/host-port.js';
 import { shellQuote } from '../../base/shell-quote.js';
-import { changeText, notifyText } from '../../protocol/job-changes.js';
+import { changeOf, changeText, notifyText } from '../../protocol/job-changes.js';
 import type { DrainedTask, InstanceView, JobSummary, JobView, VersionView } from '../../protocol/job-responses.js';
 import { launchTimeOf } from '../../protocol/legacy-text.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
@@ -118,6 +118,14 @@ export function provenTitle({ schedule }: JobSpec): string {
 export function changesOf({ revision, changes = [], changed_from: from }: VersionView): string[] {
   const since = from === revision - 1 ? '' : ` (since revision ${from})`;
   return changes.map((change) => changeText(change) + since);
+}
+
+/** A line for each of these fields of an applied description. `before` is null for a new job. */
+export function fieldLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
+  return fields.map((name) => {
+    const change = changeOf(before, after, name);
+    return before === null ? `${name}: ${change.after}` : changeText(change);
+  });
 }
 
 /** `node1:31000 (http)` for each port of an instance. */

@@ -1,9 +1,17 @@
 /** Agents in every state as one kind of record, so that commands and pages need not tell the master's lists apart. */
-import type { AgentJson, AgentListJson, AgentVolumeJson } from '../../protocol/master-responses.js';
+import type {
+  AgentJson,
+  AgentListJson,
+  AgentVolumeJson,
+  AwaitedAgentJson,
+  UnreachableAgentJson,
+} from '../../protocol/master-responses.js';
+
+export type Absence = 'awaited' | 'unreachable';
 
 export interface KnownAgent extends AgentJson {
   /** Why it is not registered. It then has no address in `pid`, and uses nothing. */
-  readonly absence?: 'awaited' | 'unreachable';
+  readonly absence?: Absence;
 }
 
 const UNREGISTERED: Omit<AgentJson, 'id'> = {
@@ -28,12 +36,16 @@ const UNREGISTERED: Omit<AgentJson, 'id'> = {
   offered_resources_full: [],
 };
 
+export function absentAgent(agent: AwaitedAgentJson | UnreachableAgentJson, absence: Absence): KnownAgent {
+  return { ...UNREGISTERED, ...agent, absence };
+}
+
 export function knownAgents(lists: AgentListJson): KnownAgent[] {
   const { slaves, recovered_slaves: awaited = [], unreachable_agents: lost = [] } = lists;
   return [
     ...slaves,
-    ...awaited.map((agent): KnownAgent => ({ ...UNREGISTERED, ...agent, absence: 'awaited' })),
-    ...lost.map((agent): KnownAgent => ({ ...UNREGISTERED, ...agent, absence: 'unreachable' })),
+    ...awaited.map((agent) => absentAgent(agent, 'awaited')),
+    ...lost.map((agent) => absentAgent(agent, 'unreachable')),
   ];
 }
 

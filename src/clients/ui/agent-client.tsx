@@ -1,14 +1,14 @@
 /**
- * Requests to agents. The browser reads sandboxes and resource usage directly from agents, not through the master.
- * It authenticates with a token of the master. Without one the user enters credentials for an agent, which are sent
- * only to that agent.
+ * Requests to agents. The browser reads sandboxes and resource usage directly from an agent, unless the master relays
+ * them. It authenticates with a token of the master. Without one the user enters credentials for an agent, which are
+ * sent only to that agent.
  */
 import { hostPort } from './format.js';
 import type { AgentJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { usePageContext } from './context.js';
 import { keepPassword, passwordFor } from './agent-passwords.js';
-import { tokenFor, renewToken } from './agent-tokens.js';
+import { grantFor, renewGrant } from './agent-tokens.js';
 import { requestJson, requestBytes, requestFile, RequestError } from './http-client.js';
 import type { FileSource } from './file-source.js';
 import { type Polled, usePoll } from './poll.js';
@@ -64,8 +64,8 @@ async function sendAuthorized<T>(
   const entered = passwordFor(address);
   const tried = new Set<string | null>();
   let refusal: unknown = null;
-  for (const find of [tokenFor, renewToken, () => null]) {
-    const authorization = (await find(agent.id)) ?? entered;
+  for (const find of [grantFor, renewGrant, () => null]) {
+    const authorization = (await find(agent.id))?.authorization ?? entered;
     if (tried.has(authorization)) continue;
     tried.add(authorization);
     try {
@@ -81,17 +81,31 @@ async function sendAuthorized<T>(
   throw refusal;
 }
 
-/** Sends a request to the first reachable address of an agent. Throws RequestError. */
+/** Agents that are read through the master. */
+const relayed = new Set<string>();
+
+function relayedUrlOf({ id }: AgentRef, path: string): string {
+  return `agents/${encodeURIComponent(id)}/${path}`;
+}
+
+/** Sends a request through the master, or to the first reachable address of an agent. Throws RequestError. */
 async function sendToAgent<T>(
   agent: AgentRef,
-  request: (address: string, headers: HeadersInit) => Promise<T>,
+  path: string,
+  request: (url: string, headers: HeadersInit) => Promise<T>,
 ): Promise<T> {
+  if ((await grantFor(agent.id)).isRelayed) {
+    relayed.add(agent.id);
+    return request(relayedUrlOf(agent, path), {});
+  }
+
+  relayed.delete(agent.id);
   let lastError: unknown = null;
   for (const address of addressesOf(agent)) {
     try {
       return await sendAuthorized(agent, address, async (headers) => {
         await verifyAgent(agent, address, headers);
-        return request(address, headers);
+        return request(urlOf(address, path), headers);
       });
     } catch (error) {
       lastError = error;
@@ -106,7 +120,7 @@ async function sendToAgent<T>(
 }
 
 function requestFromAgent<T>(agent: AgentRef, path: string): Promise<T> {
-  return sendToAgent(agent, (address, headers) => requestJson<T>(urlOf(address, path), { headers }));
+  return sendToAgent(agent, path, (url, headers) => requestJson<T>(url, { headers }));
 }
 
 /** Polls an endpoint of an agent. A journal has no agents, even if the recorded ones still run. */
@@ -116,18 +130,13 @@ export function useAgent<T>(agent: AgentRef | undefined, path: string, intervalM
   return usePoll<T>(key, () => requestFromAgent<T>(agent!, path), intervalMs);
 }
 
+/** Throws RequestError. */
 async function saveFile(agent: AgentRef, path: string): Promise<void> {
-  try {
-    const file = await sendToAgent(agent, (address, headers) => requestFile(urlOf(address, path), headers));
-    const url = URL.createObjectURL(file);
-    const name = new URLSearchParams(path.replace(/^.*\?/, '')).get('path')?.replace(/^.*\//, '') ?? '';
-    Object.assign(document.createElement('a'), { href: url, download: name }).click();
-    // The browser has begun to read it by then.
-    setTimeout(() => URL.revokeObjectURL(url), REVOKE_MS);
-  } catch {
-    // The browser shows the error.
-    location.assign(urlOf(addressesOf(agent)[0]!, path));
-  }
+  const url = URL.createObjectURL(await sendToAgent(agent, path, requestFile));
+  const name = new URLSearchParams(path.replace(/^.*\?/, '')).get('path')?.replace(/^.*\//s, '') ?? '';
+  Object.assign(document.createElement('a'), { href: url, download: name }).click();
+  // The browser has begun to read it by then.
+  setTimeout(() => URL.revokeObjectURL(url), REVOKE_MS);
 }
 
 export function filesOf(agent: AgentRef): FileSource {
@@ -135,14 +144,10 @@ export function filesOf(agent: AgentRef): FileSource {
     key: agentKey(agent),
     requestJson: (path) => requestFromAgent(agent, path),
     requestBytes(path, from, to) {
-      return sendToAgent(agent, (address, headers) => requestBytes(urlOf(address, path), from, to, headers));
+      return sendToAgent(agent, path, (url, headers) => requestBytes(url, from, to, headers));
     },
-    urlOf: (path) => urlOf(addressesOf(agent)[0]!, path),
-    save(path) {
-      if (!authenticated.has(agent.id)) return false;
-      void saveFile(agent, path);
-      return true;
-    },
+    urlOf: (path) => (relayed.has(agent.id) ? relayedUrlOf(agent, path) : urlOf(addressesOf(agent)[0]!, path)),
+    save: (path) => (authenticated.has(agent.id) || relayed.has(agent.id) ? saveFile(agent, path) : null),
   };
 }
 
@@ -153,7 +158,7 @@ interface AgentErrorNoticeProps {
 
 /** The notice for a failed request to an agent, with a login form if it requires authentication. */
 export function AgentErrorNotice({ agent, of: { error, again } }: AgentErrorNoticeProps): JSX.Element | null {
-  if (error === null) return null;
+  if (error === null || relayed.has(agent.id)) return <ErrorNotice error={error} />;
   const address = addressesOf(agent)[0]!;
   if (error.kind === 'unauthorized') {
     const logIn = (authorization: string): void => {

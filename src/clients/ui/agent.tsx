@@ -68,7 +68,7 @@ function Frameworks({
   readonly state: Polled<AgentStateJson>;
 }): JSX.Element | null {
   if (usePageContext().overview.journal !== undefined) return null;
-  const common = { keyOf: ({ id }: AgentFrameworkJson) => id, empty: 'None.', failure: failureOf(state) };
+  const common = { keyOf: ({ id }: AgentFrameworkJson) => id, empty: 'None.', error: state.error };
   const columns = frameworkColumns(agent.id);
   return (
     <>
@@ -83,11 +83,6 @@ function Frameworks({
       />
     </>
   );
-}
-
-/** The notice above the tables says what failed. */
-function failureOf({ error }: Polled<AgentStateJson>): string | undefined {
-  return error === null ? undefined : 'Not available.';
 }
 
 interface Reservation {
@@ -203,7 +198,7 @@ function Executors({ agent, frameworkId, parents }: ExecutorsProps): JSX.Element
   const isLoaded = state.data !== null;
   const columns = executorColumns(agent.id, frameworkId);
   const keyOf = ({ container }: AgentExecutorJson): string => container;
-  const common = { columns, keyOf, failure: failureOf(state) };
+  const common = { columns, keyOf, error: state.error };
   const among = { slave_id: agent.id, framework_id: frameworkId };
   return (
     <Page title={framework?.name ?? frameworkId} parents={parents}>

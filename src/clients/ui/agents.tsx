@@ -10,6 +10,7 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { AGENT_COLUMNS, AGENT_LISTS, agentState } from '../columns/agents.js';
 import { amountOf } from '../columns/column.js';
+import { type Absence, absentAgent } from '../columns/known-agents.js';
 import { toneOf } from './agent-status.js';
 import { requestJson } from './http-client.js';
 import { agentName } from './format.js';
@@ -56,13 +57,20 @@ function Conflict({ of: { id, hostname, ip } }: { readonly of: AgentConflictJson
   );
 }
 
+/** An agent that is away may be drained or deactivated, too. */
+function stateColumn<Row extends AwaitedAgentJson | UnreachableAgentJson>(absence: Absence): Column<Row> {
+  return { title: 'State', value: (agent) => agentState(absentAgent(agent, absence)) };
+}
+
 const AWAITED: readonly Column<AwaitedAgentJson>[] = [
   { title: 'Agent', value: agentName, show: agentLink },
+  stateColumn('awaited'),
   webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
 
 const UNREACHABLE: readonly Column<UnreachableAgentJson>[] = [
   { title: 'Agent', value: nameOrId, show: agentLink },
+  stateColumn('unreachable'),
   webColumn({ title: 'Unreachable', value: ({ unreachable_time: at }) => at, format: 'time' }),
   webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
@@ -85,6 +93,7 @@ export function AgentsPage(): JSX.Element {
       <Table
         title="Agents"
         rows={agents}
+        error={error}
         columns={columns}
         keyOf={keyOf}
         empty={awaited.length + unreachable.length === 0 ? <NoAgents /> : absence}

@@ -8,6 +8,8 @@ import type { Route } from './route.js';
 export interface PageState {
   readonly route: Route;
   readonly overview: OverviewJson;
+  /** Whether the overview was requested after this page was opened. An older one may lack what the page is about. */
+  readonly isFresh: boolean;
   /** The current time of the master, in seconds. */
   readonly now: number;
   /** The current error of requests to the master, shown at the top of the page. */

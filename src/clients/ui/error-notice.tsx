@@ -14,6 +14,11 @@ export function ErrorNotice({ error }: { readonly error: RequestError | null }):
   );
 }
 
+/** Stands for content that has not arrived. A notice nearby has the error. */
+export function Pending({ error }: { readonly error: RequestError | null }): JSX.Element {
+  return <p class="soft">{error === null ? 'Loading…' : 'Not available.'}</p>;
+}
+
 interface LoginProps {
   /** The process that requires authentication. */
   readonly process: string;

@@ -22,7 +22,7 @@ export function sandboxOf({ frameworkId, executorId }: ExecutorIds): string {
   return `/frameworks/${frameworkId}/executors/${executorId}/runs/latest`;
 }
 
-/** The path relative to its sandbox. */
+/** The path relative to its sandbox, which may have folders called `runs` itself. */
 export function belowSandbox(path: string): string {
-  return path.replace(/^.*\/runs\/[^/]+\/?/, '');
+  return path.replace(/^.*?\/frameworks\/[^/]+\/executors\/[^/]+\/runs\/[^/]+\/?/, '');
 }

@@ -9,8 +9,8 @@ export interface FileSource {
   requestBytes(path: string, from: number, to: number): Promise<Uint8Array>;
   /** The URL for links. */
   urlOf(path: string): string;
-  /** Saves a file that needs credentials, which a link cannot send. False: a link is enough. */
-  save?(path: string): boolean;
+  /** Saves a file that needs credentials, which a link cannot send. Null: a link is enough. Throws RequestError. */
+  save?(path: string): Promise<void> | null;
 }
 
 /** The path and query of a request for a file or directory. */
@@ -20,4 +20,9 @@ export function fileQuery(
   more: Record<string, string> = {},
 ): string {
   return `files/${call}?${new URLSearchParams({ path, ...more })}`;
+}
+
+/** In bytes. Throws RequestError. */
+export async function sizeOf(files: FileSource, path: string): Promise<number> {
+  return (await files.requestJson<{ offset: number }>(fileQuery('read', path, { offset: '-1' }))).offset;
 }

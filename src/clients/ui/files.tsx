@@ -1,11 +1,12 @@
 /** The sandbox browser: directories and files, with downloads. */
 import type { AgentJson, FileJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { AgentErrorNotice, filesOf } from './agent-client.jsx';
 import { executorPath, type ExecutorIds } from './executor-ids.js';
 import { type FileSource, fileQuery } from './file-source.js';
 import { amount } from './format.js';
-import { RequestError } from './http-client.js';
+import { isNotFound, type RequestError } from './http-client.js';
 import { Time } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
@@ -19,7 +20,7 @@ function isFolder({ mode }: FileJson): boolean {
   return mode.startsWith('d');
 }
 
-function sizeText(bytes: number): string {
+export function sizeText(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} kB` : amount(bytes / 1024 ** 2, 'mem');
 }
@@ -33,13 +34,21 @@ interface DownloadProps {
 /** The link that downloads a file. */
 export function Download({ files, path, text }: DownloadProps): JSX.Element {
   const query = fileQuery('download', path);
+  const [failure, setFailure] = useState<RequestError | null>(null);
   const save = (event: MouseEvent): void => {
-    if (files.save?.(query) === true) event.preventDefault();
+    const saving = files.save?.(query) ?? null;
+    if (saving === null) return;
+    event.preventDefault();
+    setFailure(null);
+    saving.catch(setFailure);
   };
   return (
-    <a href={files.urlOf(query)} onClick={save}>
-      {text}
-    </a>
+    <>
+      <a href={files.urlOf(query)} onClick={save}>
+        {text}
+      </a>
+      {failure === null ? null : <span class="failure"> The download has failed. {failure.message}</span>}
+    </>
   );
 }
 
@@ -57,7 +66,7 @@ export async function browse(files: FileSource, paths: readonly string[]): Promi
   try {
     return await files.requestJson(fileQuery('browse', path));
   } catch (error) {
-    if (others.length === 0 || !(error instanceof RequestError) || error.kind !== 'notFound') throw error;
+    if (others.length === 0 || !isNotFound(error)) throw error;
     return browse(files, others);
   }
 }
@@ -97,7 +106,7 @@ export function FileList({ agent, ids, paths, title }: Props): JSX.Element {
         rows={data}
         columns={columns}
         keyOf={(entry) => entry.path}
-        failure={error === null ? undefined : 'Not available.'}
+        error={error}
         empty="Empty directory."
       />
     </>

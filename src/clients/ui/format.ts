@@ -8,6 +8,11 @@ export function count(value: number): string {
   return WHOLE.format(value);
 }
 
+/** `1 instance`, `2,000 instances`. */
+export function counted(value: number, noun: string): string {
+  return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+}
+
 /** Resources with amounts in MB. */
 const IN_MEGABYTES = new Set(['mem', 'disk']);
 const SIZES = ['MB', 'GB', 'TB', 'PB'];
@@ -36,10 +41,10 @@ function unitOf(kind: string, value: number): string {
   return IN_MEGABYTES.has(kind) ? kindName(kind).toLowerCase() : kind;
 }
 
-/** `2 CPUs, 4 GB memory`, without zero amounts; '' if all are zero. */
-export function amounts(resources: Readonly<Record<string, number | string>>): string {
+/** `2 CPUs, 4 GB memory`, without zero amounts unless they matter, as in a limit; '' without any. */
+export function amounts(resources: Readonly<Record<string, number | string>>, hasZeros = false): string {
   return Object.entries(resources)
-    .filter(([, value]) => value !== 0)
+    .filter(([, value]) => hasZeros || value !== 0)
     .map(([kind, value]) => {
       if (typeof value === 'string') return `${kind} ${value}`;
       return `${amount(value, kind)} ${unitOf(kind, value)}`;

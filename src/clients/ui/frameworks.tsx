@@ -3,10 +3,11 @@ import type { JSX } from 'preact';
 import { amountOf } from '../columns/column.js';
 import { FRAMEWORK_COLUMNS, FRAMEWORK_LISTS, type FrameworkColumn, liveTasks, rolesOf } from '../columns/frameworks.js';
 import type { TaskState } from '../../protocol/messages/task.js';
-import type { ExecutorJson, FrameworkJson, OverviewJson } from '../../protocol/master-responses.js';
+import type { ExecutorJson, FrameworkJson, OverviewJson, ResourceMap } from '../../protocol/master-responses.js';
 import { TearDown } from './actions.jsx';
 import { requestJson } from './http-client.js';
 import { usePageContext } from './context.js';
+import { ErrorNotice, Pending } from './error-notice.jsx';
 import { agentName, amounts, count, duration, percent } from './format.js';
 import { FactList, Status, Page, State, Time } from './components.jsx';
 import { usePoll } from './poll.js';
@@ -17,10 +18,8 @@ import { TaskTable } from './task-table.jsx';
 import { WhyPanel } from './why.jsx';
 
 /** The dominant share: the maximum share of any resource. */
-function dominantShare(framework: FrameworkJson, { resources }: OverviewJson): number {
-  const shares = Object.entries(resources).map(([kind, { total }]) =>
-    total === 0 ? 0 : amountOf(framework.used_resources, kind) / total,
-  );
+export function dominantShare(used: ResourceMap, { resources }: OverviewJson): number {
+  const shares = Object.entries(resources).map(([kind, { total }]) => (total === 0 ? 0 : amountOf(used, kind) / total));
   return Math.max(0, ...shares);
 }
 
@@ -35,7 +34,7 @@ const HOLDING = frameworkColumns(FRAMEWORK_LISTS.web);
 const REGISTERED = frameworkColumns(['registered']);
 
 function columnsIn(overview: OverviewJson): readonly Column<FrameworkJson>[] {
-  const share = (framework: FrameworkJson): number => dominantShare(framework, overview);
+  const share = (framework: FrameworkJson): number => dominantShare(framework.used_resources, overview);
   const ofCluster = { title: 'Share', value: share, show: (row: FrameworkJson) => percent(share(row)), isNumber: true };
   return [...HOLDING, ofCluster, ...REGISTERED];
 }
@@ -116,9 +115,14 @@ const EXECUTORS: readonly Column<ExecutorJson>[] = [
 
 function Executors({ id }: { readonly id: string }): JSX.Element {
   const key = `executors?${new URLSearchParams({ framework_id: id })}`;
-  const executors = usePoll<{ executors: readonly ExecutorJson[] }>(key, requestJson).data?.executors ?? [];
+  const { data, error } = usePoll<{ executors: readonly ExecutorJson[] }>(key, requestJson);
   const keyOf = ({ slave_id: agent, executor_id: executor }: ExecutorJson): string => `${agent} ${executor}`;
-  return <Table name="executors" title="Executors" rows={executors} columns={EXECUTORS} keyOf={keyOf} />;
+  return (
+    <>
+      <ErrorNotice error={error} />
+      <Table name="executors" title="Executors" rows={data?.executors ?? []} columns={EXECUTORS} keyOf={keyOf} />
+    </>
+  );
 }
 
 function statusOfFramework({ active, connected, recovered }: FrameworkJson): [tone: string, text: string] {
@@ -128,14 +132,14 @@ function statusOfFramework({ active, connected, recovered }: FrameworkJson): [to
 }
 
 export function FrameworkPage({ id }: { readonly id: string }): JSX.Element {
-  const { overview } = usePageContext();
+  const { overview, isFresh, masterError } = usePageContext();
   const running = overview.frameworks.find((framework) => framework.id === id);
   const framework = running ?? overview.completed_frameworks.find((one) => one.id === id);
   const parents = [['Frameworks', link(['frameworks'])]] as const;
   if (framework === undefined) {
     return (
       <Page title={id} parents={parents}>
-        <p>Framework not found. It may have been removed.</p>
+        {isFresh ? <p>Framework not found. It may have been removed.</p> : <Pending error={masterError} />}
       </Page>
     );
   }
@@ -149,7 +153,10 @@ export function FrameworkPage({ id }: { readonly id: string }): JSX.Element {
           { name: 'State', value: <Status tone={tone}>{text}</Status> },
           { name: 'Allocated', value: amounts(framework.used_resources) },
           { name: 'Offered', value: amounts(framework.offered_resources) },
-          { name: 'Dominant share', value: running === undefined ? '' : percent(dominantShare(running, overview)) },
+          {
+            name: 'Dominant share',
+            value: running === undefined ? '' : percent(dominantShare(running.used_resources, overview)),
+          },
           { name: 'Roles', value: rolesOf(framework) },
           { name: 'User', value: framework.user },
           { name: 'Principal', value: framework.principal },

@@ -1,5 +1,6 @@
 /** The history: who used what in a period, and the latest tasks. Each row has a time line. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import {
   explanationOf,
   GROUPINGS,
@@ -21,13 +22,14 @@ import type {
 } from '../../protocol/history-responses.js';
 import { FactList, Page, State } from './components.jsx';
 import { usePageContext } from './context.js';
+import { ErrorNotice, Pending } from './error-notice.jsx';
 import { shortId } from '../columns/ids.js';
 import { count, exact } from './format.js';
-import { requestJson, sentence } from './http-client.js';
-import { type Polled, usePoll } from './poll.js';
+import { type RequestError, requestJson, sentence } from './http-client.js';
+import { type Searched, useSearchPoll } from './poll.js';
 import { link, setParameters } from './route.js';
 import { webColumn, webColumns } from './shared-columns.jsx';
-import { type Column, Table } from './table.jsx';
+import { type Column, Table, useSearch } from './table.jsx';
 import { Axis, type Span, TaskBar, UsageLine } from './time-line.jsx';
 
 const POLL_MS = 10_000;
@@ -83,11 +85,16 @@ function urlOf(path: string, { period, filters }: Selection, now: number, more: 
   return `history/${path}?${new URLSearchParams([...limits, ...Object.entries({ ...filters, ...more })])}`;
 }
 
+function searchOf(search: string): Record<string, string> {
+  return search.trim() === '' ? {} : { search };
+}
+
 /** The period moves with the master's clock. */
-function useHistory<T>(path: string, selection: Selection, more: Record<string, string>): Polled<T> {
+function useHistory<T>(path: string, selection: Selection, more: Record<string, string>): Searched<T> {
   const ahead = usePageContext().now - Date.now() / 1000;
   const request = (): Promise<T> => requestJson(urlOf(path, selection, Date.now() / 1000 + ahead, more));
-  return usePoll(urlOf(path, selection, 0, more) + selection.period, request, POLL_MS);
+  const { search = '', ...rest } = more;
+  return useSearchPoll(urlOf(path, selection, 0, rest) + selection.period, search, request, POLL_MS);
 }
 
 /** The same lines as those of `mete history --by … -o csv`. */
@@ -106,9 +113,11 @@ function downloadCsv(usage: HistoryUsageJson): void {
 function Controls({ selection }: { readonly selection: Selection }): JSX.Element {
   const { now } = usePageContext();
   const { period, by, filters } = selection;
-  // Errors are shown by the page, which sends the same request.
-  const download = (): void =>
-    void requestJson<HistoryUsageJson>(urlOf('usage', selection, now, { by })).then(downloadCsv, () => undefined);
+  const [failure, setFailure] = useState<RequestError | null>(null);
+  const download = (): void => {
+    setFailure(null);
+    requestJson<HistoryUsageJson>(urlOf('usage', selection, now, { by })).then(downloadCsv, setFailure);
+  };
   const choice = (name: string, label: string, chosen: string, options: (readonly [string, string])[]): JSX.Element => (
     <label>
       {label}{' '}
@@ -140,12 +149,20 @@ function Controls({ selection }: { readonly selection: Selection }): JSX.Element
           {name} <b>{shortId(value)}</b> ×
         </button>
       ))}
+      {failure === null ? null : <span class="failure">The download has failed. {failure.message}</span>}
       <button onClick={download}>Download CSV</button>
     </p>
   );
 }
 
-function Usage({ usage, selection }: { readonly usage: HistoryUsageJson; readonly selection: Selection }): JSX.Element {
+interface PartProps<T> {
+  readonly of: Searched<T>;
+  readonly selection: Selection;
+}
+
+function Usage({ of: { data: usage, found, error }, selection }: PartProps<HistoryUsageJson>): JSX.Element {
+  const isSearched = useSearch('usage') !== '';
+  if (usage === null) return <Pending error={error} />;
   const { by, groups, total } = usage;
   const span: Span = { from: Math.max(usage.since, usage.begin), to: usage.until };
   const [name, ...others] = usageColumns(usage, true).map((column) => webColumn(column));
@@ -160,11 +177,24 @@ function Usage({ usage, selection }: { readonly usage: HistoryUsageJson; readonl
     value: ({ timeline = [] }) => Math.max(0, ...timeline),
     show: ({ timeline = [] }) => <UsageLine values={timeline} />,
   };
+  const output: Column<UsageJson> = {
+    title: 'Links',
+    value: () => '',
+    show: ({ name: job, of_job: isJob }) =>
+      isJob === true ? (
+        <>
+          <a href={link(['jobs', job])}>job</a>, <a href={link(['jobs', job, 'logs'])}>logs</a>
+        </>
+      ) : (
+        ''
+      ),
+  };
+  const hasJobs = groups.some(({ of_job: isJob }) => isJob === true);
   const sums = others.filter(({ isNumber }) => isNumber === true);
   return (
     <>
       <FactList of={sums.map(({ title, show }) => ({ name: title, value: show!(total) }))} />
-      {groups.length === 0 ? null : (
+      {usageRows(usage).length === 0 ? null : (
         <figure class="whole">
           <figcaption>CPUs in use</figcaption>
           <UsageLine values={total.timeline ?? []} />
@@ -174,17 +204,23 @@ function Usage({ usage, selection }: { readonly usage: HistoryUsageJson; readonl
       <Table
         name="usage"
         title={`By ${by}`}
-        rows={usageRows(usage)}
-        columns={[{ ...name!, show: named }, ...others, line]}
+        rows={found === null ? null : isSearched ? groups : usageRows(usage)}
+        error={error}
+        columns={[{ ...name!, show: named }, ...others, ...(hasJobs ? [output] : []), line]}
+        isSearchedByMaster
         keyOf={(row) => row.id ?? row.name}
         empty="Nothing ran in this period."
       />
+      {isSearched && groups.length === MAX_GROUPS ? (
+        <p class="soft">These are the {count(MAX_GROUPS)} largest matches.</p>
+      ) : null}
     </>
   );
 }
 
-function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly selection: Selection }): JSX.Element {
+function Tasks({ of: { data: list, found, error }, selection }: PartProps<HistoryTasksJson>): JSX.Element {
   const { now } = usePageContext();
+  if (list === null) return <Pending error={error} />;
   const { tasks, since, until } = list;
   const from = Math.max(since, Math.min(...tasks.map(({ start }) => start)));
   const span: Span = { from, to: Math.min(until, Math.max(...tasks.map(({ end = until }) => end))) };
@@ -205,6 +241,21 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
       agent: linked('agent', 'agent'),
     }),
     ...mainUsedColumns(list, tasks).map((column) => ({ ...webColumn(column), isMinor: true })),
+    {
+      title: 'Links',
+      value: () => '',
+      show: ({ id, job, framework_id: framework, of_job: isOfJob }) => (
+        <>
+          {isOfJob === true ? (
+            <>
+              <a href={link(['jobs', job])}>job</a>,{' '}
+            </>
+          ) : null}
+          <a href={link(['frameworks', framework, 'tasks', id])}>task</a>,{' '}
+          <a href={link(['frameworks', framework, 'tasks', id, 'logs'])}>logs</a>
+        </>
+      ),
+    },
     { title: 'Time line', value: ({ start }) => start, show: (task) => <TaskBar task={task} span={span} /> },
   ];
   return (
@@ -212,7 +263,9 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
       <Table
         name="tasks"
         title={list.next === undefined ? 'Tasks' : 'Latest tasks'}
-        rows={tasks}
+        rows={found === null ? null : tasks}
+        error={error}
+        isSearchedByMaster
         columns={columns}
         keyOf={({ id, framework_id: framework, agent_id: agent, start }) => `${id} ${framework} ${agent} ${start}`}
         details={explanationOf}
@@ -223,7 +276,8 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
           Time lines of tasks: {exact(span.from)} to {exact(span.to)}.{' '}
           {list.next === undefined ? null : (
             <>
-              Beyond {count(MAX_TASKS)} tasks, use <code>mete history --all</code>.
+              These are the latest {count(MAX_TASKS)}. A search finds older ones, and <code>mete history --all</code>{' '}
+              lists all.
             </>
           )}
         </p>
@@ -244,9 +298,11 @@ export function HistoryPage(): JSX.Element {
 }
 
 function History({ selection }: { readonly selection: Selection }): JSX.Element {
-  const more = { by: selection.by, slots: String(SLOTS), limit: String(MAX_GROUPS) };
-  const { data: usage, error } = useHistory<HistoryUsageJson>('usage', selection, more);
-  const { data: list } = useHistory<HistoryTasksJson>('tasks', selection, { limit: String(MAX_TASKS) });
+  const more = { by: selection.by, slots: String(SLOTS), limit: String(MAX_GROUPS), ...searchOf(useSearch('usage')) };
+  const sums = useHistory<HistoryUsageJson>('usage', selection, more);
+  const { data: usage, error } = sums;
+  const ofTasks = { limit: String(MAX_TASKS), ...searchOf(useSearch('tasks')) };
+  const list = useHistory<HistoryTasksJson>('tasks', selection, ofTasks);
   // The axis shows where the history begins.
   const notes = usage === null ? [] : historyNotes({ ...usage, begin: 0 }, true, exact);
   return (
@@ -257,9 +313,9 @@ function History({ selection }: { readonly selection: Selection }): JSX.Element 
           {sentence(note)}
         </p>
       ))}
-      {usage === null && error === null ? <p class="soft">Loading…</p> : null}
-      {usage === null ? null : <Usage usage={usage} selection={selection} />}
-      {list === null ? null : <Tasks list={list} selection={selection} />}
+      <Usage of={sums} selection={selection} />
+      {list.error?.message === error?.message ? null : <ErrorNotice error={list.error} />}
+      {usage === null ? null : <Tasks of={list} selection={selection} />}
     </Page>
   );
 }

@@ -10,7 +10,7 @@ export type ErrorKind =
   | 'forbidden'
   /** 404: not found. */
   | 'notFound'
-  /** 503: no leader, or it is still recovering. */
+  /** 503: no leader, or it is still recovering. 429: too many requests. */
   | 'unavailable'
   /** A redirect: another master is the leader. */
   | 'redirected'
@@ -37,6 +37,7 @@ const ERROR_KINDS: Readonly<Record<number, ErrorKind>> = {
   401: 'unauthorized',
   403: 'forbidden',
   404: 'notFound',
+  429: 'unavailable',
   502: 'unreachable',
   503: 'unavailable',
   504: 'unreachable',
@@ -107,6 +108,15 @@ export async function requestJson<T>(url: string, options: RequestInit = {}): Pr
   return (await response.json().catch(incomplete)) as T;
 }
 
+/** For the code that the command line shares, whose paths begin with a slash. Throws RequestError. */
+export function readMaster(path: string): Promise<unknown> {
+  return requestJson(path.slice(1));
+}
+
+export function isNotFound(error: unknown): boolean {
+  return error instanceof RequestError && error.kind === 'notFound';
+}
+
 /** Requests bytes `from` (inclusive) to `to` (exclusive) of a file. Throws RequestError. */
 export async function requestBytes(
   url: string,
@@ -135,14 +145,27 @@ export async function changeSession(credential: { principal: string; secret: str
   dispatchEvent(new Event(CHANGED));
 }
 
-/**
- * Sends a change to the master, and refreshes the page; or goes to `nextPage`, if the change removes what the page
- * shows. Throws RequestError with the response of the master.
- */
-export async function requestChange(url: string, body: object, nextPage?: string): Promise<void> {
+/** The options of a POST request with a form, or else with JSON. */
+export function posting(body: object): RequestInit {
   const isForm = body instanceof URLSearchParams;
   const headers = { 'content-type': isForm ? 'application/x-www-form-urlencoded' : 'application/json' };
-  await send(url, { method: 'POST', headers, body: isForm ? String(body) : JSON.stringify(body) });
+  return { method: 'POST', headers, body: isForm ? String(body) : JSON.stringify(body) };
+}
+
+/** Whether the master may have stored a change although its request has failed. One that shuts down responds with 503. */
+export function isUncertain({ kind }: RequestError): boolean {
+  return kind === 'unreachable' || kind === 'unavailable';
+}
+
+/**
+ * Sends a change to the master, and refreshes the page; or goes to `nextPage`, if the change removes what the page
+ * shows. It never repeats the request. Throws RequestError with the response of the master.
+ */
+export async function requestChange(url: string, body: object, nextPage?: string): Promise<void> {
+  await send(url, posting(body)).catch((error: RequestError) => {
+    if (!isUncertain(error)) throw error;
+    throw new RequestError(error.kind, `${error.message} The change may have been made; check before you repeat it.`);
+  });
   if (nextPage === undefined) dispatchEvent(new Event(CHANGED));
   else location.hash = nextPage;
 }

@@ -14,17 +14,18 @@ import {
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
 import { FactList, Page, ResourceBars, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
-import { ErrorNotice } from './error-notice.jsx';
+import { ErrorNotice, Pending } from './error-notice.jsx';
 import { count, duration, exact } from './format.js';
 import { OtherFrameworks } from './frameworks.jsx';
 import { requestJson } from './http-client.js';
-import { JobActions, NewJob, RollBack } from './job-actions.jsx';
-import { Lines } from './job-logs.jsx';
-import { usePoll } from './poll.js';
+import { JobActions, RollBack } from './job-actions.jsx';
+import { JobOutput } from './job-logs.jsx';
+import { NewJob } from './new-job.jsx';
+import { type Searched, usePoll, useSearchPoll } from './poll.js';
 import { RoleShares } from './roles.jsx';
 import { link } from './route.js';
-import { type Column, Id, Table } from './table.jsx';
-import { WhyPanel } from './why.jsx';
+import { type Column, Id, Table, useSearch } from './table.jsx';
+import { JobWhyPanel } from './why.jsx';
 
 /** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
 const TONES: Readonly<Record<string, string>> = {
@@ -127,8 +128,9 @@ export function JobsPage(): JSX.Element {
       <Table
         title="Jobs"
         rows={data === null ? null : inOrder(data.jobs)}
-        {...(data?.total === undefined ? {} : { total: data.total })}
-        failure={error?.message}
+        isSearchedByMaster
+        total={data?.total}
+        error={error}
         columns={jobColumns(data?.jobs.some(({ schedule }) => schedule !== null) ?? false)}
         keyOf={({ name }) => name}
         details={messageOf}
@@ -142,9 +144,10 @@ export function JobsPage(): JSX.Element {
 }
 
 function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
-  const { name, service, spec } = job;
+  const { name, service, spec, versions = [] } = job;
   const secondsOf = ({ started, ended }: InstanceView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
   const health: Column<InstanceView> = { title: 'Healthy', value: healthyText };
+  const revision: Column<InstanceView> = { title: 'Revision', value: (instance) => instance.revision ?? '' };
   const address: Column<InstanceView> = { title: 'Address', value: (instance) => addressesOf(instance).join(', ') };
   return [
     { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
@@ -157,6 +160,7 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
         </>
       ),
     },
+    ...(service || versions.length > 1 ? [revision] : []),
     ...(service || spec.health !== undefined ? [health] : []),
     ...(job.instances.some((instance) => addressesOf(instance).length > 0) ? [address] : []),
     {
@@ -250,7 +254,7 @@ function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobVie
     {
       title: 'Action',
       value: () => '',
-      show: ({ revision, replaced }) => (replaced === null ? '' : <RollBack name={name} revision={revision} />),
+      show: (version) => (version.replaced === null ? '' : <RollBack name={name} to={version} />),
     },
   ];
   if (versions.length < 2) return null;
@@ -258,7 +262,7 @@ function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobVie
   return (
     <Table
       name="versions"
-      title="Versions"
+      title="Revisions"
       rows={versions}
       columns={columns}
       keyOf={keyOf}
@@ -268,10 +272,16 @@ function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobVie
   );
 }
 
-function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
+function JobDetails({
+  job,
+  of: { found, error },
+}: {
+  readonly job: JobView;
+  readonly of: Searched<JobView>;
+}): JSX.Element {
   const { now } = usePageContext();
-  const { name, message, next_run: next, framework_id: framework, instances } = job;
-  const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
+  const { name, message, next_run: next, framework_id: framework } = job;
+  const isWaiting = framework !== null && job.waiting > 0;
   return (
     <>
       <DownNotice jobs={[job]} />
@@ -283,7 +293,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
           ...specFacts(job.spec).map(([title, value]) => ({ name: title, value })),
           { name: 'Role', value: <a href={link(['roles', job.role])}>{job.role}</a> },
           { name: 'Principal', value: job.principal },
-          { name: 'Version', value: job.version },
+          { name: 'Revision', value: job.versions?.[0]?.revision },
           { name: 'Changed', value: <Time at={job.changed} /> },
         ]}
       />
@@ -297,16 +307,16 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
         <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
         <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
-      {job.failing === undefined ? null : <Lines name={name} only="" />}
-      {waitsForOffers ? (
-        <WhyPanel of={{ framework, request: job.request_id, request_role: job.role }} title="Why instances wait" />
-      ) : null}
+      {job.failing === undefined ? null : <JobOutput name={name} />}
+      {isWaiting ? <JobWhyPanel job={job} /> : null}
       {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
       <Table
         name="instances"
         title="Instances"
-        rows={instances}
-        everSeen={job.instances_total}
+        rows={found?.instances ?? null}
+        error={error}
+        isSearchedByMaster
+        total={found?.instances_found ?? found?.instances_total}
         columns={instanceColumns(job, now)}
         keyOf={({ index }) => String(index)}
         details={(instance) => (instance.state === 'SUCCEEDED' ? null : messageOf(instance))}
@@ -318,11 +328,16 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
 }
 
 export function JobPage({ name }: { readonly name: string }): JSX.Element {
-  const { data: job, error } = usePoll<JobView>(`jobs/${encodeURIComponent(name)}`, requestJson);
+  const search = useSearch('instances');
+  const path = `jobs/${encodeURIComponent(name)}`;
+  const polled = useSearchPoll(path, search, () =>
+    requestJson<JobView>(search === '' ? path : `${path}?${new URLSearchParams({ search })}`),
+  );
+  const { data: job, error } = polled;
   return (
     <Page title={name} parents={[['Jobs', link(['jobs'])]]}>
       <ErrorNotice error={error} />
-      {job === null ? null : <JobDetails job={job} />}
+      {job === null ? <Pending error={error} /> : <JobDetails job={job} of={polled} />}
     </Page>
   );
 }

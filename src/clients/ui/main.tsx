@@ -4,8 +4,8 @@ import { type JSX, render } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { AgentPage, FrameworkOnAgentPage } from './agent.jsx';
 import { AgentsPage } from './agents.jsx';
-import { requestJson, type RequestError } from './http-client.js';
-import { PageContext } from './context.js';
+import { isTemporary, requestJson, type RequestError } from './http-client.js';
+import { PageContext, type PageState } from './context.js';
 import { BrowsePage, ExecutorPage, TailPage } from './executor.jsx';
 import { FrameworkPage, FrameworksPage } from './frameworks.jsx';
 import { HistoryPage } from './history.jsx';
@@ -16,11 +16,11 @@ import { AgentLogPage, MasterLogPage } from './logs.jsx';
 import { JournalBar } from './journal.jsx';
 import { MaintenancePage } from './maintenance.jsx';
 import { OffersPage } from './offers.jsx';
-import { usePoll } from './poll.js';
+import { type Polled, usePoll } from './poll.js';
 import { RolePage, RolesPage } from './roles.jsx';
 import { link, type Route, useRoute } from './route.js';
 import { SessionStatus, SignInPage } from './session.jsx';
-import { TaskPage } from './task.jsx';
+import { TaskLogsPage, TaskPage } from './task.jsx';
 import { StaleNotice } from './stale-notice.jsx';
 
 /** Pages of the navigation bar, in this order. */
@@ -57,7 +57,8 @@ function pageOf(route: Route): JSX.Element {
   if (id === undefined && first === 'log') return <MasterLogPage />;
   if (id !== undefined && first === 'frameworks' && second === undefined) return <FrameworkPage id={id} />;
   if (id !== undefined && first === 'frameworks' && second === 'tasks' && third !== undefined) {
-    return <TaskPage frameworkId={id} id={third} />;
+    const Task = route.path[4] === 'logs' ? TaskLogsPage : TaskPage;
+    return <Task frameworkId={id} id={third} />;
   }
   if (id !== undefined && first === 'jobs' && second === undefined) return <JobPage name={id} />;
   if (id !== undefined && first === 'jobs' && second === 'logs') return <JobLogsPage name={id} />;
@@ -138,9 +139,22 @@ function useFirstPage(overview: OverviewJson | null): boolean {
   return leads;
 }
 
+interface Overview extends Pick<Polled<unknown>, 'error' | 'again'>, Pick<PageState, 'isFresh'> {
+  readonly overview: OverviewJson | null;
+}
+
+/** Each page asks for the overview at once, and shows that of the page before until it arrives. */
+function useOverview(place: string): Overview {
+  const { data, error, again } = usePoll<OverviewJson>(`overview of ${place}`, () => requestJson('overview'));
+  const last = useRef(data);
+  last.current = data ?? (error === null || isTemporary(error) ? last.current : null);
+  return { overview: last.current, isFresh: data !== null, error, again };
+}
+
 function App(): JSX.Element {
   const route = useRoute();
-  const { data: overview, error } = usePoll<OverviewJson>('overview', requestJson);
+  const place = route.path.join('/');
+  const { overview, isFresh, error, again } = useOverview(place);
   const now = useClock(overview);
   useEffect(() => {
     // The browser keeps the hash in a redirect.
@@ -148,7 +162,6 @@ function App(): JSX.Element {
   }, [error]);
   const isLeaving = useFirstPage(overview);
   const top = sectionOf(route, overview);
-  const place = route.path.join('/');
   const main = useFocus(place);
   const [wantsSession, setWantsSession] = useState(false);
   if (error?.kind === 'unauthorized') return <SignInPage />;
@@ -172,9 +185,12 @@ function App(): JSX.Element {
       </header>
       {overview?.journal === undefined ? null : <JournalBar event={overview.journal.event} />}
       {error === null ? null : <Notice error={error} />}
-      {overview === null ? null : <StaleNotice overview={overview} now={now} isFailing={error !== null} />}
+      {overview === null ? null : (
+        <StaleNotice overview={overview} now={now} isFailing={error !== null} refresh={again} />
+      )}
+      {overview === null && error === null ? <p class="notice">Loading…</p> : null}
       {overview === null || isLeaving ? null : (
-        <PageContext.Provider value={{ route, overview, now, masterError: error }}>
+        <PageContext.Provider value={{ route, overview, isFresh, now, masterError: error }}>
           <main key={place} ref={main} tabIndex={-1}>
             {pageOf(route)}
           </main>

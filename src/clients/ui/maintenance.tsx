@@ -60,6 +60,7 @@ export function MaintenancePage(): JSX.Element {
       <Table
         title="Maintenance"
         rows={rows}
+        error={error}
         columns={COLUMNS}
         keyOf={({ machine, start }) => `${machine} ${start}`}
         empty="No maintenance is scheduled."

@@ -4,6 +4,7 @@ import type { MasterJson, MasterListJson } from '../../protocol/master-responses
 import { electionProblems, MASTER_COLUMNS, MASTER_LIST } from '../columns/masters.js';
 import { Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
+import { ErrorNotice } from './error-notice.jsx';
 import { requestJson } from './http-client.js';
 import { usePoll } from './poll.js';
 import { webColumns } from './shared-columns.jsx';
@@ -28,8 +29,8 @@ function problemOf({ state, same_acls: isSame, seen_time: seen }: MasterJson): J
 
 export function Masters(): JSX.Element | null {
   const isLive = usePageContext().overview.journal === undefined;
-  const { data } = usePoll<MasterListJson>(isLive ? 'masters' : null, requestJson);
-  if (data === null) return null;
+  const { data, error } = usePoll<MasterListJson>(isLive ? 'masters' : null, requestJson);
+  if (data === null) return <ErrorNotice error={error} />;
 
   return (
     <>

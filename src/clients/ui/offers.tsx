@@ -24,6 +24,7 @@ export function OffersPage(): JSX.Element {
       <Table
         title="Offers"
         rows={data?.offers ?? null}
+        error={error}
         columns={COLUMNS}
         keyOf={({ id }) => id}
         empty="No outstanding offers."

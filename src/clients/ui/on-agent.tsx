@@ -3,10 +3,11 @@ import type { AgentJson, AgentListJson } from '../../protocol/master-responses.j
 import type { JSX } from 'preact';
 import { requestJson } from './http-client.js';
 import { agentName } from './format.js';
-import { type ParentPages, Page, Time } from './components.jsx';
+import { FactList, type ParentPages, Page, Status, Time } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { ErrorNotice } from './error-notice.jsx';
+import { agentState } from '../columns/agents.js';
 import { knownAgents } from '../columns/known-agents.js';
 import { AgentActions } from './actions.jsx';
 
@@ -27,9 +28,13 @@ export function OnAgent({ agentId, title, show }: Props): JSX.Element {
   const awaited = data?.recovered_slaves?.[0];
   const lost = data?.unreachable_agents?.[0];
   if (agent !== undefined) return show(agent, [AGENTS, [agentName(agent), link(['agents', agentId])]]);
+  const [absent] = data === null ? [] : knownAgents(data);
   return (
     <Page title={title} parents={[AGENTS]}>
       <ErrorNotice error={error} />
+      {absent === undefined ? null : (
+        <FactList of={[{ name: 'State', value: <Status tone="bad">{agentState(absent)}</Status> }]} />
+      )}
       {awaited === undefined ? null : (
         <p>Agent {agentName(awaited)} has not reregistered since the last failover. The master awaits it.</p>
       )}
@@ -39,8 +44,8 @@ export function OnAgent({ agentId, title, show }: Props): JSX.Element {
           files are only available from the agent.
         </p>
       )}
-      {data === null ? null : knownAgents(data).map((one) => <AgentActions key={one.id} agent={one} />)}
-      {data === null || (awaited ?? lost) !== undefined ? null : (
+      {absent === undefined ? null : <AgentActions agent={absent} />}
+      {data === null || absent !== undefined ? null : (
         <p>Agent not found. It may have been removed. Its executors and files are only available from the agent.</p>
       )}
       {data === null && error === null ? <p>Loading…</p> : null}

@@ -1,8 +1,8 @@
 /**
  * Polling. The pause after a response is twenty times the duration of the request, so that a page does not keep a large
- * cluster busy. Hidden pages do not poll.
+ * cluster busy. The faster of the last two requests counts, since one may be slow by chance. Hidden pages do not poll.
  */
-import { useCallback, useEffect, useState } from 'preact/hooks';
+import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { CHANGED, isTemporary, RequestError } from './http-client.js';
 
 const MIN_INTERVAL_MS = 2_000;
@@ -43,6 +43,9 @@ export function usePoll<T>(
     data: null,
     error: null,
   });
+  // A request may use values that change without its key.
+  const latestRequest = useRef(request);
+  latestRequest.current = request;
   const [round, setRound] = useState(0);
   const again = useCallback(() => setRound((before) => before + 1), []);
   useEffect(() => {
@@ -53,12 +56,14 @@ export function usePoll<T>(
     if (key === null) return undefined;
     const end = new AbortController();
     const run = async (): Promise<void> => {
+      let lastMs = 0;
       while (!end.signal.aborted) {
         await becomesVisible(end.signal);
+        if (end.signal.aborted) return;
         const startMs = performance.now();
         let error: RequestError | null = null;
         try {
-          const data = await request(key);
+          const data = await latestRequest.current(key);
           if (!end.signal.aborted) setState({ key, data, error });
         } catch (thrown) {
           error = toError(thrown);
@@ -70,7 +75,9 @@ export function usePoll<T>(
         }
         // Until the user signs in.
         if (error?.kind === 'unauthorized') return;
-        const pauseMs = Math.min(longestMs, Math.max(shortestMs, PAUSES * (performance.now() - startMs)));
+        const tookMs = performance.now() - startMs;
+        const pauseMs = Math.min(longestMs, Math.max(shortestMs, PAUSES * Math.min(tookMs, lastMs)));
+        lastMs = tookMs;
         await new Promise((resolve) => setTimeout(resolve, error === null ? pauseMs : MIN_INTERVAL_MS));
       }
     };
@@ -78,6 +85,27 @@ export function usePoll<T>(
     return () => end.abort();
   }, [key, round]);
   return state.key === key ? { data: state.data, error: state.error, again } : { data: null, error: null, again };
+}
+
+export interface Searched<T> extends Polled<T> {
+  /** The same as `data`, but null while that is the response to a former search. */
+  readonly found: T | null;
+}
+
+/** Polls for a page with a search field inside. Its data stays during a new search, or the field would vanish. */
+export function useSearchPoll<T>(
+  key: string,
+  search: string,
+  request: () => Promise<T>,
+  shortestMs?: number,
+): Searched<T> {
+  const { data, error, again } = usePoll(key, async () => ({ search, response: await request() }), shortestMs);
+  const requested = useRef(search);
+  useEffect(() => {
+    if (requested.current !== search) again();
+    requested.current = search;
+  }, [search]);
+  return { data: data?.response ?? null, found: data?.search === search ? data.response : null, error, again };
 }
 
 /** Polls for new output. Its reads are small and many, so a slow one means a distant server more than a busy one. */

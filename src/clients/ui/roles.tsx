@@ -1,9 +1,9 @@
 /** Page of all roles with weights, quotas and resources, sorted as a tree; page of a role with its frameworks. */
-import type { FrameworkJson, RoleJson } from '../../protocol/master-responses.js';
+import type { FrameworkJson, OverviewJson, ResourceMap, RoleJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { ROLE_AMOUNTS, ROLE_COLUMNS, ROLE_LISTS, type RoleAmounts, type RoleRow } from '../columns/roles.js';
-import { RoleActions } from './actions.jsx';
-import { frameworkColumns } from './frameworks.jsx';
+import { RoleActions } from './role-actions.jsx';
+import { dominantShare, frameworkColumns } from './frameworks.jsx';
 import { requestJson } from './http-client.js';
 import { amount, amounts, kindName, percent } from './format.js';
 import { FactList, Page } from './components.jsx';
@@ -12,7 +12,7 @@ import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { webColumns } from './shared-columns.jsx';
 import { type Column, Table } from './table.jsx';
-import { ErrorNotice } from './error-notice.jsx';
+import { ErrorNotice, Pending } from './error-notice.jsx';
 import { WhyPanel } from './why.jsx';
 
 /** For unset values: an unset limit is not a limit of 0. */
@@ -25,7 +25,7 @@ const WITHOUT: Readonly<Partial<Record<RoleAmounts, string>>> = { guarantee: NON
 function kindsOf(role: RoleRow): string[] {
   const all = Object.values(ROLE_AMOUNTS).flatMap((amountsOf) => Object.entries(amountsOf(role)));
   const kinds = all.filter(([, value]) => typeof value === 'number' && value > 0).map(([kind]) => kind);
-  return [...new Set(['cpus', 'mem', ...kinds])];
+  return [...new Set(['cpus', 'mem', ...kinds, ...Object.keys(ROLE_AMOUNTS.limit(role))])];
 }
 
 function Lines({ of: texts }: { readonly of: readonly string[] }): JSX.Element {
@@ -97,28 +97,37 @@ export function RolesPage(): JSX.Element {
       <Table
         title="Roles"
         rows={data === null ? null : inTree(data.roles)}
+        error={error}
         columns={hasUsage ? WITH_USAGE : COLUMNS}
         keyOf={({ name }) => name}
         empty="No roles: there are no frameworks, weights, quotas or reservations."
       />
-      <RoleActions known={data?.roles ?? []} />
+      <RoleActions />
     </Page>
   );
 }
 
-const FRAMEWORKS: readonly Column<FrameworkJson>[] = [
-  ...frameworkColumns(['name', 'id']),
-  { title: 'Allocated', value: ({ used_resources: resources }) => amounts(resources) },
-];
+/** A framework may have several roles; only what it has in this one counts. */
+function frameworksIn(role: string, overview: OverviewJson): readonly Column<FrameworkJson>[] {
+  const usedBy = ({ used_by_role: byRole = {} }: FrameworkJson): ResourceMap =>
+    new Map(Object.entries(byRole)).get(role) ?? {};
+  const share = (framework: FrameworkJson): number => dominantShare(usedBy(framework), overview);
+  return [
+    ...frameworkColumns(['name', 'id']),
+    { title: 'Allocated', value: (framework) => amounts(usedBy(framework)) },
+    { title: 'Share', value: share, show: (framework) => percent(share(framework)), isNumber: true },
+  ];
+}
 
 export function RolePage({ name }: { readonly name: string }): JSX.Element {
-  const { overview } = usePageContext();
+  const { overview, isFresh, masterError } = usePageContext();
   const { data, error } = usePoll<{ roles: readonly RoleJson[] }>('roles', requestJson);
   const role = data?.roles.find((one) => one.name === name);
   const frameworks = overview.frameworks.filter(({ id }) => role?.frameworks.includes(id) === true);
   return (
     <Page title={name} parents={[['Roles', link(['roles'])]]}>
       <ErrorNotice error={error} />
+      {data === null ? <Pending error={error} /> : null}
       {data === null || role !== undefined ? null : (
         <p>Role not found. It has no frameworks, weight, quota or reservations.</p>
       )}
@@ -130,7 +139,7 @@ export function RolePage({ name }: { readonly name: string }): JSX.Element {
               ...(role.usage === undefined ? [] : [{ name: 'Past use', value: percent(role.usage) }]),
               ...ROLE_LISTS.webAmounts.map((key) => ({
                 name: ROLE_COLUMNS[key].title,
-                value: amounts(ROLE_AMOUNTS[key](role)),
+                value: amounts(ROLE_AMOUNTS[key](role), key === 'limit'),
               })),
             ]}
           />
@@ -139,8 +148,9 @@ export function RolePage({ name }: { readonly name: string }): JSX.Element {
           <Table
             name="frameworks"
             title="Frameworks"
-            rows={frameworks}
-            columns={FRAMEWORKS}
+            rows={isFresh ? frameworks : null}
+            error={masterError}
+            columns={frameworksIn(name, overview)}
             keyOf={({ id }) => id}
             empty="None."
           />

@@ -19,8 +19,9 @@ interface SignInProps {
   readonly done?: () => void;
 }
 
-/** The page that asks for principal and secret. */
+/** The page that asks for principal and secret, or names the command that signs in if the master has no passwords. */
 export function SignInPage({ done }: SignInProps): JSX.Element {
+  const { data: session } = usePoll<Session>('session', requestJson, POLL_MS);
   const [failure, setFailure] = useState<string | null>(null);
   const [isSending, setSending] = useState(false);
   const submit = (event: SubmitEvent): void => {
@@ -35,6 +36,19 @@ export function SignInPage({ done }: SignInProps): JSX.Element {
       )
       .finally(() => setSending(false));
   };
+  if (session?.canSignIn === false) {
+    return (
+      <main class="sign-in">
+        <section>
+          <h1>Sign in</h1>
+          <p>
+            To sign in, run <code>mete ui</code> on a machine that has joined this cluster, and open the link that it
+            prints.
+          </p>
+        </section>
+      </main>
+    );
+  }
   return (
     <main class="sign-in">
       <form onSubmit={submit}>

@@ -10,11 +10,27 @@ interface Props {
   readonly now: number;
   /** The latest request has failed. */
   readonly isFailing: boolean;
+  readonly refresh: () => void;
 }
 
-export function StaleNotice({ overview, now, isFailing }: Props): JSX.Element | null {
-  if (isFailing) return <p class="notice">This page shows the cluster as it was {duration(now - overview.now)} ago.</p>;
+/** From this age on, a page says how old its figures are. A large cluster is polled less often than that. */
+const OLD_SECONDS = 10;
 
+export function StaleNotice({ overview, now, isFailing, refresh }: Props): JSX.Element {
+  const age = now - overview.now;
+  return (
+    <>
+      {isFailing || age >= OLD_SECONDS ? (
+        <p class="notice">
+          This page shows the cluster as it was {duration(age)} ago. <button onClick={refresh}>Refresh</button>
+        </p>
+      ) : null}
+      {isFailing ? null : <SilentAgents overview={overview} />}
+    </>
+  );
+}
+
+function SilentAgents({ overview }: Pick<Props, 'overview'>): JSX.Element | null {
   const { agents, silent_agents: late = 0 } = overview;
   const silent = late + agents.unreachable + agents.awaited;
   const all = Object.values(agents).reduce((sum, count) => sum + count, 0);

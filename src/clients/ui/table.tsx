@@ -6,7 +6,9 @@ import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { shortId, shortIdsAmong } from '../columns/ids.js';
 import { usePageContext } from './context.js';
+import { Pending } from './error-notice.jsx';
 import { amount, count } from './format.js';
+import type { RequestError } from './http-client.js';
 import { setParameters } from './route.js';
 
 export interface Column<T> {
@@ -28,14 +30,16 @@ interface Props<T> {
   readonly title: string;
   /** Null: not loaded yet. */
   readonly rows: readonly T[] | null;
-  /** Why the rows cannot be loaded. */
-  readonly failure?: string | undefined;
+  /** Why the rows cannot be loaded; the page shows its notice. */
+  readonly error?: RequestError | null;
   readonly columns: readonly Column<T>[];
   readonly keyOf: (row: T) => string;
   /** Text that follows a row in the whole width of the table; null: none. */
   readonly details?: (row: T) => ComponentChildren;
-  /** Total number of matches, if the master searches and returns only the first rows. */
-  readonly total?: number;
+  /** Set if the master does the search, because it may return only the first rows. */
+  readonly isSearchedByMaster?: boolean;
+  /** Total number of matches, if it is known. */
+  readonly total?: number | undefined;
   /** Number of all rows so far, if the master keeps only the latest. */
   readonly everSeen?: number;
   /** Text for an empty table; without one, a table without rows is left out. */
@@ -92,8 +96,13 @@ function sorted<T>(rows: readonly T[], columns: readonly Column<T>[], sort: stri
 }
 
 /** The name of a table's URL parameter. */
-export function parameterOf(table: string, name: 'sort' | 'search' | 'page'): string {
+function parameterOf(table: string, name: 'sort' | 'search' | 'page'): string {
   return table === '' ? name : `${table}-${name}`;
+}
+
+/** The text in the search field of a table. */
+export function useSearch(table: string): string {
+  return usePageContext().route.query.get(parameterOf(table, 'search')) ?? '';
 }
 
 function Search({ label, parameter }: { readonly label: string; readonly parameter: string }): JSX.Element {
@@ -146,7 +155,8 @@ function Head<T>({ column, sort, parameter }: { column: Column<T>; sort: string;
   );
 }
 
-function Pages({ page, of: pages, parameter }: { page: number; of: number; parameter: string }): JSX.Element {
+/** `page` counts from 0, and the URL parameter from 1. */
+export function Pages({ page, of: pages, parameter }: { page: number; of: number; parameter: string }): JSX.Element {
   const go = (to: number) => () => setParameters({ [parameter]: to === 0 ? '' : String(to + 1) });
   return (
     <span class="pages">
@@ -198,14 +208,14 @@ function withContent<T>(columns: readonly Column<T>[], rows: readonly T[] | null
 }
 
 export function Table<T>(props: Props<T>): JSX.Element | null {
-  const { name = '', title, rows, total, everSeen = 0, failure, empty } = props;
+  const { name = '', title, rows, isSearchedByMaster = false, total, everSeen = 0, error = null, empty } = props;
   const { query } = usePageContext().route;
   const columns = useMemo(() => withContent(props.columns, rows), [props.columns, rows]);
   const at = (parameter: 'sort' | 'search' | 'page'): string => query.get(parameterOf(name, parameter)) ?? '';
   const search = at('search');
   const sort = at('sort');
   const found = useMemo(() => {
-    return sorted(total === undefined ? searched(rows ?? [], columns, search) : (rows ?? []), columns, sort);
+    return sorted(isSearchedByMaster ? (rows ?? []) : searched(rows ?? [], columns, search), columns, sort);
   }, [rows, columns, search, sort]);
   const shorten = useMemo(() => {
     return shortIdsAmong(columns.flatMap(({ id }) => (id === undefined ? [] : (rows ?? []).map(id))));
@@ -220,7 +230,12 @@ export function Table<T>(props: Props<T>): JSX.Element | null {
   isSearched.current ||= search !== '' || (total ?? rows?.length ?? 0) >= SEARCHED_FROM;
   if (empty === undefined && rows?.length === 0) return null;
   const all = Math.max(total ?? 0, search === '' ? everSeen : 0);
-  const nothing = rows === null ? (failure ?? 'Loading…') : search === '' ? empty : `No matches for “${search}”.`;
+  const nothing =
+    rows === null ? (
+      <Pending error={error} />
+    ) : (
+      <p class="soft">{search === '' ? empty : `No matches for “${search}”.`}</p>
+    );
   return (
     <section class="table">
       <header>
@@ -229,14 +244,14 @@ export function Table<T>(props: Props<T>): JSX.Element | null {
         </Heading>
         {rows !== null && all > rows.length ? (
           <span class="soft">
-            showing the latest {count(rows.length)} of {count(all)}
+            showing {count(rows.length)} of {count(all)}
           </span>
         ) : null}
         {pages > 1 ? <Pages page={page} of={pages} parameter={parameterOf(name, 'page')} /> : null}
         {isSearched.current ? <Search label={title} parameter={parameterOf(name, 'search')} /> : null}
       </header>
       {shown.length === 0 ? (
-        <p class="soft">{nothing}</p>
+        nothing
       ) : (
         <div class="scroll">
           <table aria-label={title} role="table">

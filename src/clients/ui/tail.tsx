@@ -5,9 +5,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isTemporary, type RequestError } from './http-client.js';
-import { type FileSource, fileQuery } from './file-source.js';
-import { Download } from './files.jsx';
-import { amount } from './format.js';
+import { type FileSource, fileQuery, sizeOf } from './file-source.js';
+import { Download, sizeText } from './files.jsx';
 import { useFollow } from './poll.js';
 import { TerminalText } from './terminal-text.jsx';
 
@@ -36,7 +35,7 @@ function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
 
 /** Appends new data of the file; starts again if the file was truncated. */
 async function readNewData(files: FileSource, path: string, part: Part): Promise<Part> {
-  const { offset: size } = await files.requestJson<{ offset: number }>(fileQuery('read', path, { offset: '-1' }));
+  const size = await sizeOf(files, path);
   const added = size - endOf(part);
   const isNew = part.bytes.length === 0 || added < 0 || added > MAX_BYTES;
   const from = isNew ? Math.max(0, size - PIECE_BYTES) : endOf(part);
@@ -67,16 +66,19 @@ export function Tail({ files, path, onError }: Props): JSX.Element {
   };
   const isFollowing = useRef(true);
   isFollowing.current = follows;
-  const look = async (): Promise<void> => {
-    if (isFollowing.current) show(await readNewData(files, path, part.current));
+  const look = async (): Promise<true> => {
+    if (isFollowing.current || part.current === NOTHING) show(await readNewData(files, path, part.current));
+    return true;
   };
-  const { error, again } = useFollow(`${files.key} tail ${path}`, look);
+  const { data: isLoaded, error, again } = useFollow(`${files.key} tail ${path}`, look);
   useEffect(() => show(NOTHING), [files.key, path]);
   useLayoutEffect(() => {
     if (follows) box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [text, follows]);
+  const [failure, setFailure] = useState<RequestError | null>(null);
   const before = async (): Promise<void> => {
     const { from, bytes } = part.current;
+    setFailure(null);
     const start = Math.max(0, from - PIECE_BYTES);
     const earlier = await files.requestBytes(fileQuery('download', path), start, from);
     setFollows(false);
@@ -92,8 +94,8 @@ export function Tail({ files, path, onError }: Props): JSX.Element {
   return (
     <section class="tail">
       <p class="tools">
-        {from === 0 ? null : <button onClick={() => void before().catch(again)}>Load earlier text</button>}
-        {from === 0 ? null : <span class="soft">{amount(from / 1024 ** 2, 'mem')} above</span>}
+        {from === 0 ? null : <button onClick={() => void before().catch(setFailure)}>Load earlier text</button>}
+        {from === 0 ? null : <span class="soft">{sizeText(from)} above</span>}
         <label>
           <input
             type="checkbox"
@@ -102,11 +104,17 @@ export function Tail({ files, path, onError }: Props): JSX.Element {
           />
           Follow
         </label>
+        {follows ? null : <span class="soft">The file may go on below.</span>}
         <Download files={files} path={path} text="Download" />
       </p>
       {error === null ? null : onError(error, again)}
+      {failure === null ? null : <p class="failure">The earlier text was not loaded. {failure.message}</p>}
       <pre ref={box} tabIndex={0} aria-label="Text of the file" onScroll={scrolled}>
-        {text === '' && error === null ? <span class="soft">Empty file.</span> : <TerminalText text={text} />}
+        {text === '' ? (
+          <span class="soft">{isLoaded === null ? 'Loading…' : 'Empty file.'}</span>
+        ) : (
+          <TerminalText text={text} />
+        )}
       </pre>
     </section>
   );

@@ -6,13 +6,14 @@ import type { TaskState } from '../../protocol/messages/task.js';
 import type { OverviewJson, TaskJson, TaskListJson } from '../../protocol/master-responses.js';
 import { requestJson } from './http-client.js';
 import { usePageContext } from './context.js';
+import { ErrorNotice } from './error-notice.jsx';
 import { executorOf, executorPath } from './executor-ids.js';
 import { agentName } from './format.js';
 import { State } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { webColumns } from './shared-columns.jsx';
-import { type Column, Id, parameterOf, Table } from './table.jsx';
+import { type Column, Id, Table, useSearch } from './table.jsx';
 import { EXPLAINED, stateText } from './task-states.js';
 
 type List = 'active' | 'unreachable' | 'completed';
@@ -104,21 +105,31 @@ function endedIn(
 }
 
 export function TaskTable({ list, of = {} }: Props): JSX.Element {
-  const { route, overview } = usePageContext();
-  const search = route.query.get(parameterOf(list, 'search')) ?? '';
+  const { overview } = usePageContext();
+  const search = useSearch(list);
   const { data, error } = usePoll<TaskListJson>(`tasks/${list}?${new URLSearchParams({ ...of, search })}`, requestJson);
   return (
-    <Table
-      name={list}
-      title={TITLES[list]}
-      rows={data?.tasks ?? null}
-      total={data?.total ?? 0}
-      everSeen={list === 'completed' ? endedIn(overview, of) : 0}
-      failure={error?.message}
-      columns={columnsFor(list, of)}
-      keyOf={(task) => `${task.framework_id} ${task.id}`}
-      details={reasonOf}
-      empty="None."
-    />
+    <>
+      <ErrorNotice error={error} />
+      <Table
+        name={list}
+        title={TITLES[list]}
+        rows={data?.tasks ?? null}
+        isSearchedByMaster
+        total={data?.total}
+        everSeen={list === 'completed' ? endedIn(overview, of) : 0}
+        error={error}
+        columns={columnsFor(list, of)}
+        keyOf={(task) => `${task.framework_id} ${task.id}`}
+        details={reasonOf}
+        empty="None."
+      />
+      {list === 'completed' && search !== '' ? (
+        <p class="soft">
+          The master's memory has only the latest tasks.{' '}
+          <a href={link(['history'], { period: 'all', 'tasks-search': search })}>Search the history</a>.
+        </p>
+      ) : null}
+    </>
   );
 }

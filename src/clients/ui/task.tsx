@@ -1,27 +1,26 @@
-/** Page of a task: why it failed, its agent, its log and its history. */
-import type {
-  AgentJson,
-  AgentListJson,
-  TaskJson,
-  TaskListJson,
-  TaskStatusJson,
-} from '../../protocol/master-responses.js';
+/** Page of a task: why it failed, its agent, its files and its history; and the page of its output. */
+import type { AgentJson, TaskJson, TaskStatusJson } from '../../protocol/master-responses.js';
 import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { jobNameOf } from '../columns/jobs.js';
 import { directoriesOf, LIVE_STATES, networksOf, userText, messageOf } from '../columns/tasks.js';
+import { agentOf } from '../common/runs.js';
 import { KillTask } from './actions.jsx';
 import { filesOf, useAgent } from './agent-client.jsx';
 import { type Fact, FactList, Page, type ParentPages, State, Time } from './components.jsx';
 import { usePageContext } from './context.js';
-import { ErrorNotice } from './error-notice.jsx';
+import { ErrorNotice, Pending } from './error-notice.jsx';
 import { executorOf } from './executor-ids.js';
 import { type FileSource, fileQuery } from './file-source.js';
 import { browse, FileList } from './files.jsx';
 import { shortId } from '../columns/ids.js';
 import { agentName, amounts } from './format.js';
-import { requestJson } from './http-client.js';
-import { usePoll } from './poll.js';
+import { createTaskFinder, type FoundTask } from './find-runs.js';
+import { readMaster } from './http-client.js';
+import { createMerger, type MergedOutput } from './merged-output.js';
+import { OutputView } from './output-view.jsx';
+import { useFollow, usePoll } from './poll.js';
 import { link } from './route.js';
 import { type Column, Table } from './table.jsx';
 import { EXPLAINED } from './task-states.js';
@@ -31,21 +30,6 @@ import { useUsageFacts } from './usage.js';
 
 /** Files of ended tasks do not change. */
 const SLOWLY_MS = 30_000;
-
-/** The task, or the latest one with its ID; null if there is none. Throws RequestError. */
-async function findTask(query: string): Promise<TaskJson | null> {
-  for (const list of ['active', 'unreachable', 'completed']) {
-    const { tasks } = await requestJson<TaskListJson>(`tasks/${list}?${query}`);
-    if (tasks[0] !== undefined) return tasks[0];
-  }
-  return null;
-}
-
-/** A task that has ended before its job was taken over is in the framework of the former owner. */
-async function findTaskOfJob(id: string): Promise<TaskJson | null> {
-  const { tasks } = await requestJson<TaskListJson>(`tasks/completed?${new URLSearchParams({ task_id: id })}`);
-  return tasks.find((task) => jobNameOf(task) !== undefined) ?? null;
-}
 
 /** Bytes of the error output that are shown. */
 const SHOWN_BYTES = 4096;
@@ -59,7 +43,7 @@ async function readErrors(files: FileSource, paths: readonly string[]): Promise<
   if (file === undefined || file.size === 0) return '';
   const from = Math.max(0, file.size - SHOWN_BYTES);
   const text = new TextDecoder().decode(await files.requestBytes(fileQuery('download', file.path), from, file.size));
-  const whole = from === 0 ? text : text.slice(text.indexOf('\n') + 1);
+  const whole = from === 0 ? text : `…\n${text.slice(text.indexOf('\n') + 1)}`;
   return whole.replace(OWN_LINES, '');
 }
 
@@ -70,6 +54,7 @@ interface OutputProps {
 
 function ErrorOutput({ agent, paths }: OutputProps): JSX.Element | null {
   const files = filesOf(agent);
+  // The list of files below has the notice if the agent cannot be read.
   const text = usePoll(`${files.key} errors ${paths[0]}`, () => readErrors(files, paths), SLOWLY_MS).data ?? '';
   return text === '' ? null : (
     <section class="reason">
@@ -121,31 +106,35 @@ function networkFacts(task: TaskJson): Fact[] {
   ];
 }
 
-function TaskFacts({ task, agent }: TaskProps): JSX.Element {
+function TaskFacts({ task, agent, past }: TaskProps & FoundTask): JSX.Element {
   const state = useAgent<AgentStateJson>(agent, 'state', SLOWLY_MS).data;
   const usage = useUsageFacts(LIVE_STATES.has(task.state) ? agent : undefined, executorOf(task));
   const { slave_id: agentId, framework_id: frameworkId, executor_id: executorId } = task;
-  const isKnown = task.hostname !== '';
-  const place = isKnown ? (
-    <a href={link(['agents', agentId])}>{agentName(task)}</a>
-  ) : (
-    `${shortId(agentId)}, not registered`
-  );
+  const host = task.hostname === '' ? agent : task;
+  const place =
+    host === undefined ? (
+      `${shortId(agentId)}, not registered`
+    ) : (
+      <a href={link(['agents', agentId])}>{agentName(host)}</a>
+    );
   const executor = link(['agents', agentId, 'frameworks', frameworkId, 'executors', executorOf(task).executorId]);
   return (
     <FactList
       of={[
         { name: 'State', value: <State of={task.state} /> },
+        { name: 'Output', value: <a href={link(['frameworks', frameworkId, 'tasks', task.id, 'logs'])}>logs</a> },
+        { name: 'Started', value: past?.start === undefined ? '' : <Time at={past.start} /> },
+        { name: 'Ended', value: past?.end === undefined ? '' : <Time at={past.end} /> },
         { name: 'Agent', value: place },
         {
           name: 'Log of the agent',
-          value: task.hostname === '' ? '' : <a href={link(['agents', agentId, 'log'])}>follow</a>,
+          value: host === undefined ? '' : <a href={link(['agents', agentId, 'log'])}>follow</a>,
         },
         { name: 'Executor', value: <a href={executor}>{executorId === '' ? 'command' : executorId}</a> },
         { name: 'Resources', value: amounts(task.resources) },
         ...usage,
         { name: 'Role', value: task.role },
-        { name: 'User', value: userText(task, state) },
+        { name: 'User', value: past === undefined ? userText(task, state) : '' },
         ...networkFacts(task),
         { name: 'ID', value: task.id },
       ]}
@@ -166,33 +155,60 @@ function Reason({ task }: { readonly task: TaskJson }): JSX.Element | null {
   );
 }
 
-function parentsOf(job: string | undefined, frameworkId: string, frameworkName = ''): ParentPages {
+function useParents(frameworkId: string, task: TaskJson | undefined): ParentPages {
+  const { frameworks, completed_frameworks: completed } = usePageContext().overview;
+  const job = task === undefined ? undefined : jobNameOf(task);
   if (job !== undefined)
     return [
       ['Jobs', link(['jobs'])],
       [job, link(['jobs', job])],
     ];
+  const name = [...frameworks, ...completed].find(({ id }) => id === frameworkId)?.name ?? task?.framework_name ?? '';
   return [
     ['Frameworks', link(['frameworks'])],
-    [frameworkName || frameworkId, link(['frameworks', frameworkId])],
+    [name || frameworkId, link(['frameworks', frameworkId])],
   ];
 }
 
-export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }): JSX.Element {
-  const { frameworks, completed_frameworks: completed } = usePageContext().overview;
-  const query = String(new URLSearchParams({ framework_id: frameworkId, task_id: id }));
-  const { data, error } = usePoll(query, async () => ({ found: (await findTask(query)) ?? (await findTaskOfJob(id)) }));
-  const name = [...frameworks, ...completed].find((framework) => framework.id === frameworkId)?.name;
-  const found = data?.found;
-  const agentPath = found ? `slaves?${new URLSearchParams({ slave_id: found.slave_id })}` : null;
-  const agent = usePoll<AgentListJson>(agentPath, requestJson).data?.slaves[0];
-  const parents = parentsOf(found ? jobNameOf(found) : undefined, frameworkId, name);
-  if (found === undefined || found === null) {
+interface TaskIds {
+  readonly frameworkId: string;
+  readonly id: string;
+}
+
+const NOT_FOUND = 'Task not found. Neither the master nor its history has it.';
+
+export function TaskLogsPage({ frameworkId, id }: TaskIds): JSX.Element {
+  const [read] = useState(() => {
+    const [find, merge] = [createTaskFinder(frameworkId, id), createMerger()];
+    return async (): Promise<MergedOutput> => {
+      const found = await find();
+      return merge(found === null ? [] : [found.task]);
+    };
+  });
+  const polled = useFollow('logs', read);
+  const task = polled.data?.outputs[0]?.task;
+  const parents = useParents(frameworkId, task);
+  return (
+    <Page title="Logs" parents={[...parents, [task?.name || id, link(['frameworks', frameworkId, 'tasks', id])]]}>
+      <OutputView of={polled} label="Output of the task" noTasks={NOT_FOUND} />
+    </Page>
+  );
+}
+
+export function TaskPage({ frameworkId, id }: TaskIds): JSX.Element {
+  const [find] = useState(() => createTaskFinder(frameworkId, id));
+  const { data, error } = usePoll('task', async () => ({ result: await find() }));
+  const { task: found, past } = data?.result ?? {};
+  const place = usePoll(found === undefined ? null : `agent ${found.slave_id}`, async () => ({
+    agent: await agentOf(readMaster, found!),
+  }));
+  const agent = place.data?.agent;
+  const parents = useParents(frameworkId, found);
+  if (found === undefined) {
     return (
       <Page title={id} parents={parents}>
         <ErrorNotice error={error} />
-        {found === undefined && error === null ? <p>Loading…</p> : null}
-        {found === null ? <p>Task not found. The master keeps the latest completed tasks of each framework.</p> : null}
+        {data === null ? <Pending error={error} /> : <p>{NOT_FOUND}</p>}
       </Page>
     );
   }
@@ -200,7 +216,8 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
   const isWaiting = found.state === 'TASK_UNREACHABLE' || (isLive && found.state !== 'TASK_RUNNING');
   return (
     <Page title={found.name === '' ? id : found.name} parents={parents}>
-      <TaskFacts task={found} agent={agent} />
+      <ErrorNotice error={error ?? place.error} />
+      <TaskFacts task={found} agent={agent} past={past} />
       <Reason task={found} />
       {isLive ? (
         <p class="actions">
@@ -209,14 +226,19 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
       ) : null}
       {isWaiting ? <WhyPanel of={{ task: id, framework: frameworkId }} title="Progress" /> : null}
       <Files task={found} agent={agent} />
-      <Table
-        name="history"
-        title="History"
-        rows={found.statuses}
-        columns={HISTORY}
-        keyOf={({ state, timestamp }) => `${state} ${timestamp}`}
-        empty="No status update yet."
-      />
+      {place.data !== null && agent === undefined ? (
+        <p class="notice">Its files cannot be read, because its agent is not registered.</p>
+      ) : null}
+      {past !== undefined ? null : (
+        <Table
+          name="history"
+          title="History"
+          rows={found.statuses}
+          columns={HISTORY}
+          keyOf={({ state, timestamp }) => `${state} ${timestamp}`}
+          empty="No status update yet."
+        />
+      )}
     </Page>
   );
 }

@@ -1,10 +1,13 @@
-/** Panel that says why a framework or role gets no offers, as the master explains it. */
+/** Panel that says why a job, framework or role gets no offers, as the master explains it. */
 import type { ExplanationJson, PlanJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
+import type { JobView } from '../../protocol/job-responses.js';
+import { explainJob, otherReasons } from '../common/explain-job.js';
+import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
 import { amounts } from './format.js';
-import { requestJson } from './http-client.js';
-import { usePoll } from './poll.js';
+import { readMaster, requestJson } from './http-client.js';
+import { type Polled, usePoll } from './poll.js';
 import { link } from './route.js';
 import { type Column, Table } from './table.jsx';
 
@@ -49,25 +52,41 @@ function Plan({ plan }: { plan: PlanJson }): JSX.Element {
   );
 }
 
-interface Props {
-  /** Selects the object, as in the query of `/why`. */
-  readonly of: Readonly<Record<string, string>>;
-  readonly title?: string;
+interface PanelProps {
+  readonly title: string;
+  readonly of: Polled<ExplanationJson>;
 }
 
-export function WhyPanel({ of, title = 'Offers' }: Props): JSX.Element | null {
-  const { data, error } = usePoll<ExplanationJson>(`why?${new URLSearchParams(of).toString()}`, requestJson, POLL_MS);
+function Panel({ title, of: { data, error } }: PanelProps): JSX.Element {
   if (data === null) return <ErrorNotice error={error} />;
-  const { summary, plan, forecast, reasons, agents } = data;
-  const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
+  const { summary, plan, forecast, agents } = data;
   return (
     <section class="offers" aria-label={title}>
       <h2>{title}</h2>
       <p>{summary}</p>
       {plan === undefined ? null : <Plan plan={plan} />}
       {forecast === undefined ? null : <p>Forecast: {forecast.text}.</p>}
-      <Clauses title={plan === undefined ? null : 'Also:'} texts={others.map(({ text }) => text)} />
+      <Clauses title={plan === undefined ? null : 'Also:'} texts={otherReasons(data)} />
       <Table name="nearest" title="Most free resources" rows={agents} columns={AGENTS} keyOf={({ id }) => id} />
     </section>
   );
+}
+
+interface Props {
+  /** Selects the object, as in the query of `/why`. */
+  readonly of: Readonly<Record<string, string>>;
+  readonly title?: string;
+}
+
+export function WhyPanel({ of, title = 'Offers' }: Props): JSX.Element {
+  const polled = usePoll<ExplanationJson>(`why?${new URLSearchParams(of).toString()}`, requestJson, POLL_MS);
+  return <Panel title={title} of={polled} />;
+}
+
+/** The job must have a framework. */
+export function JobWhyPanel({ job }: { readonly job: JobView }): JSX.Element {
+  const { now } = usePageContext();
+  const key = `why ${job.name} ${job.version} ${job.request_id} ${job.state}`;
+  const polled = usePoll(key, () => explainJob(readMaster, job, 1000 * now), POLL_MS);
+  return <Panel title="Why instances wait" of={polled} />;
 }

@@ -110,7 +110,7 @@ describe('changes in the web UI', { skip: NO_BROWSER }, () => {
       return [weight, quota.guarantee, quota.limit];
     };
     assert.deepEqual(await valuesOf(), [2.5, { cpus: 3 }, { mem: 2048 }]);
-    // A limit alone keeps the guarantee.
+    // A limit alone keeps the guarantee and the other limit.
     const roles = await open(t, port, '#/roles');
     await roles.getByRole('table', { name: 'Roles' }).getByRole('link', { name: 'eng' }).waitFor();
     await roles.getByRole('button', { name: 'Set quota…' }).click();
@@ -118,7 +118,7 @@ describe('changes in the web UI', { skip: NO_BROWSER }, () => {
     await roles.getByRole('spinbutton', { name: 'CPUs limit' }).fill('4');
     await confirm(roles, 'Set quota').click();
     await roles.getByText('Accepted.').waitFor();
-    assert.deepEqual(await valuesOf(), [2.5, { cpus: 3 }, { cpus: 4 }]);
+    assert.deepEqual(await valuesOf(), [2.5, { cpus: 3 }, { cpus: 4, mem: 2048 }]);
   });
 
   test('shows the whole reason of a failed task in the list and on its page, also on a phone', async (t) => {

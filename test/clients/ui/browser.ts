@@ -48,3 +48,15 @@ export async function visit(browser: Browser, url: string): Promise<Visitor> {
   await page.goto(url);
   return { page, complaints };
 }
+
+/** Checks that neither the page nor its dialog is wider than a phone. */
+export async function assertFitsPhone(page: Page): Promise<void> {
+  const size = page.viewportSize()!;
+  await page.setViewportSize({ width: 390, height: 844 });
+  const tooWide = await page.evaluate(() => {
+    const all = [document.documentElement, ...document.querySelectorAll('dialog, .scroll')];
+    return all.filter((element) => element.scrollWidth > element.clientWidth + 1).map(({ tagName }) => tagName);
+  });
+  assert.deepEqual(tooWide, []);
+  await page.setViewportSize(size);
+}

@@ -97,7 +97,11 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     await confirm('Delete');
     await page.getByRole('link', { name: 'backup' }).waitFor();
     assert.equal((await fetch(`http://127.0.0.1:${port}/jobs/yearly`)).status, 404);
-    assert.deepEqual(complaints, []);
+    // Each of the two new jobs has asked whether its name is taken.
+    assert.deepEqual(
+      complaints.map((text) => /status of (\d+)/.exec(text)?.[1]),
+      ['404', '404'],
+    );
   });
 
   test('a service has addresses and changes; its task has its usage and user, and leads back', async (t) => {

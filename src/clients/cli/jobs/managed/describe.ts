@@ -1,6 +1,5 @@
 /** Texts for jobs: their progress, and what a change of a job file changes. */
-import { shownState } from '../../../columns/jobs.js';
-import { changeOf, changeText } from '../../../../protocol/job-changes.js';
+import { fieldLines, shownState } from '../../../columns/jobs.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import type { CommandContext } from '../../context.js';
 import { printableCell } from '../../table.js';
@@ -21,10 +20,7 @@ export function jobLine(job: JobSummary): string {
 
 /** One line for each field that differs. */
 export function changeLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
-  return fields.map((name) => {
-    const change = changeOf(before, after, name);
-    return `  ${printableCell(before === null ? `${name}: ${change.after}` : changeText(change))}`;
-  });
+  return fieldLines(before, after, fields).map((line) => `  ${printableCell(line)}`);
 }
 
 /** Prints why no agent can run a job, if that is so. */
