@@ -8,6 +8,7 @@ import { invalid } from '../base/errors.js';
 import { type Fields, isObject } from '../base/fields.js';
 import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind, RANGE } from './actions.js';
 import { readNames, readTeams, type Teams } from './teams.js';
+import type { Members } from './members.js';
 
 /** The principals or objects that a rule matches: any, none, or a list of names. */
 export type Entity = { readonly type: 'ANY' | 'NONE' } | { readonly type: 'SOME'; readonly values: readonly string[] };
@@ -23,6 +24,13 @@ export interface Acls {
   readonly teams?: Teams;
   /** Principals that may do everything. */
   readonly operators?: readonly string[];
+  /** Only if the cluster has no ACL file: the rules of members.ts then apply instead of the other fields. */
+  readonly members?: Members;
+}
+
+/** Agents of the last release ignore `members`, and must go on permitting everything. */
+export function aclsOfMembers(members: Members): Acls {
+  return { permissive: true, lists: {}, members };
 }
 
 interface ListForm {

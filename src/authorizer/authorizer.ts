@@ -8,6 +8,7 @@
 import type { Acls, Entity } from './acls.js';
 import { type Action, ACTIONS, ALL_ACTIONS, type ObjectKind, ONLY_BY_RULE, RANGE } from './actions.js';
 import { rulesOf, type SourcedRule } from './rules.js';
+import { approvesMember, type Members } from './members.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -23,6 +24,8 @@ export interface Authorizer {
    * or path); absent for requests without an object. `container` is the outermost container of the request.
    */
   readonly approves: (subject: Subject, action: Action, object?: string, container?: string) => boolean;
+  /** Present if it applies the rules of a cluster without an ACL file. */
+  readonly members?: Members | undefined;
 }
 
 interface Decision extends Pick<SourcedRule, 'source'> {
@@ -54,9 +57,9 @@ const EXECUTOR_ACTIONS: ReadonlySet<Action> = new Set([
   'RUN_COMMAND',
 ] satisfies Action[]);
 
-/** Allows what both authorizers allow. */
+/** Allows what both authorizers allow. `one` is that of the cluster. */
 export function bothApprove(one: Authorizer, other: Authorizer): Authorizer {
-  return { approves: (...request) => one.approves(...request) && other.approves(...request) };
+  return { approves: (...request) => one.approves(...request) && other.approves(...request), members: one.members };
 }
 
 /** Whether the subject may change all that is in a role, as the members of its team may, and not only its jobs. */
@@ -64,7 +67,20 @@ export function managesRole({ approves }: Authorizer, subject: Subject, role: st
   return approves(subject, 'SHARE_ROLE', role) && approves(subject, 'MANAGE_JOBS', role);
 }
 
+function authorizerOfMembers(members: Members): RuleAuthorizer {
+  return {
+    members,
+    decide: () => undefined,
+    approves(subject, action, object, container) {
+      if (subject !== null && typeof subject !== 'string') return approvesExecutor(subject, action, container);
+      return approvesMember(members, subject, action, object);
+    },
+  };
+}
+
 export function createAuthorizer(acls: Acls): RuleAuthorizer {
+  if (acls.members !== undefined) return authorizerOfMembers(acls.members);
+
   const compile = (action: Action): CompiledRule[] =>
     rulesOf(acls, action).flatMap((rule) => compileRule(rule, ACTIONS[action].kind));
   const rules = new Map(ALL_ACTIONS.map((action) => [action, compile(action)]));
@@ -138,6 +154,10 @@ export class LiveAuthorizer implements RuleAuthorizer {
     this.current.approves(subject, action, object, container);
 
   readonly decide: RuleAuthorizer['decide'] = (...request) => this.current.decide(...request);
+
+  get members(): Members | undefined {
+    return this.acls.members;
+  }
 
   replace(acls: Acls): void {
     this.acls = acls;

@@ -1,8 +1,17 @@
 /** What ACLs permit a principal, and by which rule: the response of `/permissions`. */
 import type { Acls } from './acls.js';
-import { type Action, ACTIONS, ALL_ACTIONS, type ListName, ONLY_BY_RULE } from './actions.js';
+import {
+  type Action,
+  ACTIONS,
+  ALL_ACTIONS,
+  AUTHORIZABLE_PATHS,
+  type ListName,
+  ONLY_BY_RULE,
+  TASK_USER,
+} from './actions.js';
 import { createAuthorizer, type RuleAuthorizer } from './authorizer.js';
 import { rulesOf } from './rules.js';
+import { approvesMember, kindOf, type Members, taskUserOf } from './members.js';
 
 export interface PermissionJson {
   /** Null: all that no earlier entry covers. */
@@ -43,6 +52,19 @@ function entriesOf(acls: Acls, { decide }: RuleAuthorizer, principal: string | n
   return isExcepted ? [...entries, { list, objects: null, allowed: false, rule: null }] : entries;
 }
 
+/** The rule of each entry is the kind of the member. */
+function entriesOfMember(members: Members, principal: string): PermissionJson[] {
+  const rule = `${kindOf(members, principal)}s`;
+  const named = [TASK_USER, taskUserOf(principal), principal, '*', ...AUTHORIZABLE_PATHS];
+  return ALL_ACTIONS.flatMap((action): PermissionJson[] => {
+    const { list } = ACTIONS[action];
+    if (approvesMember(members, principal, action)) return [{ list, objects: null, allowed: true, rule }];
+
+    const objects = named.filter((object) => approvesMember(members, principal, action, object));
+    return objects.length === 0 ? [] : [{ list, objects, allowed: true, rule }];
+  });
+}
+
 /** `acls` null: the cluster has none. */
 export function permissionsOf(acls: Acls | null, principal: string | null): PermissionsJson {
   const rest = (allowed: boolean, rule: string | null): PermissionJson => ({
@@ -52,6 +74,12 @@ export function permissionsOf(acls: Acls | null, principal: string | null): Perm
     rule,
   });
   if (acls === null) return { principal, permissions: [rest(true, null)] };
+  const { members } = acls;
+  if (members !== undefined) {
+    const kind = kindOf(members, principal);
+    const entries = principal === null || kind === 'operator' ? [] : entriesOfMember(members, principal);
+    return { principal, permissions: [...entries, rest(kind === 'operator', `${kind}s`)] };
+  }
   if (principal !== null && acls.operators?.includes(principal) === true) {
     return { principal, permissions: [rest(true, 'operators')] };
   }
