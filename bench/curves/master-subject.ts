@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { errorMessage } from '../../src/base/errors.js';
 import { packageFolder } from '../../src/base/package-folder.js';
-import { certificatesIn } from '../../src/clients/cli/load/surroundings.js';
+import { certificatesIn, LOAD_PRINCIPAL } from '../../src/clients/cli/load/surroundings.js';
 import { clientAt } from '../../src/clients/cli/master-client.js';
 import { type ChildDaemon, lastLine, startChild, waitUntilReady } from '../../src/daemon/child-process.js';
 import { Tls, type TlsFiles } from '../../src/platform/tls/tls.js';
@@ -29,7 +29,7 @@ function startServer({ path, contender, directory }: SubjectPlan, tls: TlsFiles 
   const tlsFlags = tls === null ? [] : [`--tls-cert=${tls.cert}`, `--tls-key=${tls.key}`, `--tls-ca=${tls.ca}`];
   const registry = path.work === 'jobs' ? `--work-dir=${join(directory, 'registry')}` : '--registry=memory';
   const flags = ['--ip=127.0.0.1', '--port=0', '--log-level=warn', `--engine=${contender}`, registry];
-  return start('master', METE, ['master', ...flags, ...tlsFlags]);
+  return start('master', METE, ['master', ...flags, ...tlsFlags, `--operators=${LOAD_PRINCIPAL}`]);
 }
 
 export async function openMaster(plan: SubjectPlan): Promise<Subject> {

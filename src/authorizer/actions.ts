@@ -10,9 +10,6 @@
  */
 export type ObjectKind = 'name' | 'role' | 'path' | 'any' | 'range';
 
-/** The name in ACLs of the user that the tasks of a principal or role have for themselves. */
-export const TASK_USER = 'mete-task';
-
 /** A value of the kind `range`. */
 export const RANGE = /^(\d{1,15})(?:\.\.(\d{1,15}))?$/;
 

@@ -8,7 +8,7 @@
 import type { Acls, Entity } from './acls.js';
 import { type Action, ACTIONS, ALL_ACTIONS, type ObjectKind, ONLY_BY_RULE, RANGE } from './actions.js';
 import { rulesOf, type SourcedRule } from './rules.js';
-import { approvesMember, type Members } from './members.js';
+import { approvesMember, kindOf, type MemberKind, type Members } from './members.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -26,6 +26,30 @@ export interface Authorizer {
   readonly approves: (subject: Subject, action: Action, object?: string, container?: string) => boolean;
   /** Present if it applies the rules of a cluster without an ACL file. */
   readonly members?: Members | undefined;
+  /** An agent's own ACLs apply too, so that they may restrict operators. */
+  readonly hasOwnAcls?: boolean | undefined;
+}
+
+/** What a principal is under the rules of members; undefined if they do not apply. */
+export function memberKind(authorizer: Authorizer | null, principal: string | null): MemberKind | undefined {
+  const members = authorizer?.members;
+  return members && kindOf(members, principal);
+}
+
+/** Whether the rules of members apply, and limit the principal to its own work or to reading. */
+export function isLimitedMember(authorizer: Authorizer | null, principal: string | null): principal is string {
+  return (memberKind(authorizer, principal) ?? 'operator') !== 'operator';
+}
+
+/** Whether a subject may do everything, so that what it views needs no filter. */
+export function isUnrestricted(authorizer: Authorizer, subject: Subject): boolean {
+  if (authorizer.hasOwnAcls === true || (subject !== null && typeof subject !== 'string')) return false;
+  return memberKind(authorizer, subject) === 'operator';
+}
+
+/** The end of a denial's text. `lists` names the ACLs that deny the request. */
+export function ruleText(authorizer: Authorizer | null, lists: string): string {
+  return authorizer?.members === undefined ? `(${lists})` : '(only operators may)';
 }
 
 interface Decision extends Pick<SourcedRule, 'source'> {
@@ -59,7 +83,8 @@ const EXECUTOR_ACTIONS: ReadonlySet<Action> = new Set([
 
 /** Allows what both authorizers allow. `one` is that of the cluster. */
 export function bothApprove(one: Authorizer, other: Authorizer): Authorizer {
-  return { approves: (...request) => one.approves(...request) && other.approves(...request), members: one.members };
+  const approves: Authorizer['approves'] = (...request) => one.approves(...request) && other.approves(...request);
+  return { approves, members: one.members, hasOwnAcls: true };
 }
 
 /** Whether the subject may change all that is in a role, as the members of its team may, and not only its jobs. */

@@ -1,5 +1,5 @@
 /**
- * The rules of a cluster without an ACL file (docs/operate/security.md). Operators may do everything, readers may view
+ * The rules of a cluster without an ACL file (docs/operate/authorization.md). Operators may do everything, readers may view
  * the cluster, and every other principal is a user, who has only their own work.
  *
  * A client without a principal is an operator, because a closed cluster admits one only by its socket. The work of a
@@ -7,22 +7,12 @@
  */
 import type { ContainerInfo } from '../protocol/messages/container.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
-import { type Action, TASK_USER } from './actions.js';
+import type { Action } from './actions.js';
+import { isTaskUserOfPrincipal, TASK_USER, taskUserOf } from '../base/task-user.js';
 
 export interface Members {
   readonly operators: readonly string[];
   readonly readers: readonly string[];
-}
-
-const PREFIX = `${TASK_USER}/principal/`;
-
-/** The name of the user that a principal has for itself; an agent maps it to a uid. */
-export function taskUserOf(principal: string): string {
-  return PREFIX + principal;
-}
-
-export function isTaskUserOfPrincipal(user: string | undefined): boolean {
-  return user?.startsWith(PREFIX) === true;
 }
 
 /** The name that a user has in ACLs, where that of one's own tasks is the same for all principals. */

@@ -1,17 +1,10 @@
 /** What ACLs permit a principal, and by which rule: the response of `/permissions`. */
 import type { Acls } from './acls.js';
-import {
-  type Action,
-  ACTIONS,
-  ALL_ACTIONS,
-  AUTHORIZABLE_PATHS,
-  type ListName,
-  ONLY_BY_RULE,
-  TASK_USER,
-} from './actions.js';
+import { type Action, ACTIONS, ALL_ACTIONS, AUTHORIZABLE_PATHS, type ListName, ONLY_BY_RULE } from './actions.js';
+import { TASK_USER, taskUserOf } from '../base/task-user.js';
 import { createAuthorizer, type RuleAuthorizer } from './authorizer.js';
 import { rulesOf } from './rules.js';
-import { approvesMember, kindOf, type Members, taskUserOf } from './members.js';
+import { approvesMember, kindOf, type Members } from './members.js';
 
 export interface PermissionJson {
   /** Null: all that no earlier entry covers. */

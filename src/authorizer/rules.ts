@@ -3,7 +3,8 @@
  * the teams. So a list makes exceptions for the members of teams, and nothing restricts an operator.
  */
 import type { Acls, Entity, Rule } from './acls.js';
-import { type Action, ACTIONS, ALL_ACTIONS, INSTEAD, TASK_USER } from './actions.js';
+import { type Action, ACTIONS, ALL_ACTIONS, INSTEAD } from './actions.js';
+import { TASK_USER } from '../base/task-user.js';
 import type { Team } from './teams.js';
 
 export interface SourcedRule extends Rule {

@@ -8,7 +8,7 @@
  */
 import { usersInLabels } from '../protocol/job-identity.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
-import { TASK_USER } from './actions.js';
+import { TASK_USER } from '../base/task-user.js';
 import type { Authorizer, Subject } from './authorizer.js';
 
 export type ViewAction =

@@ -27,6 +27,7 @@ import { clientLimit } from '../platform/transport/client-limit.js';
 import { masterAccess } from './access-options.js';
 import { allocatorOptions, masterSorters } from './allocator-options.js';
 import { hostnameOf } from './hostname.js';
+import { aclsOf, checkMembers } from './member-rules.js';
 import { registrarOpener, registryOf } from './open-registry.js';
 import { storeOf } from './open-store.js';
 import { Opened } from './opened.js';
@@ -46,7 +47,7 @@ export function coreOptions(config: MasterConfiguration): MasterOptions['core'] 
     roles: config.roles,
     weights: config.weights,
     rootSubmissions: config.rootSubmissions,
-    acls: config.acls,
+    acls: aclsOf(config),
     authenticateFrameworks: config.authenticateFrameworks,
     authenticateAgents: config.authenticateAgents,
     bindAgentIds: config.bindAgentIds,
@@ -129,6 +130,7 @@ async function startIn(
   const warn = (text: string): void => log('warn', text);
   const { sorters, sorterStatus } = await masterSorters(config, log);
   const tls = tlsOfServer(config, environment, warn, 'master');
+  checkMembers(config, usesCertificates(tls), warn);
   const reloadFailures = new Map<string, boolean>();
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'master', log);
@@ -137,7 +139,7 @@ async function startIn(
   const ended = new Promise<string>((resolve) => (fail = resolve));
   const access = masterAccess(config, warn, usesCertificates(tls));
   const flags = configTexts(MASTER_SETTINGS, config);
-  let currentAcls = config.acls;
+  let currentAcls = aclsOf(config);
   let hasEnded = false;
   let restarted = Promise.resolve();
 
@@ -226,7 +228,9 @@ async function startIn(
   });
 
   const useAcls = (acls: Acls): void => {
-    flags['acls'] = MASTER_SETTINGS.acls.print(acls);
+    const { members } = acls;
+    if (members === undefined) flags['acls'] = MASTER_SETTINGS.acls.print(acls);
+    else Object.assign(flags, { operators: members.operators.join(), readers: members.readers.join() });
     currentAcls = acls;
     master?.updateAccess(acls);
   };
@@ -234,6 +238,7 @@ async function startIn(
     config,
     source,
     tls,
+    aclsOf,
     useAcls,
     failures: reloadFailures,
     parts: [credentialsPart(access.credentials, '--credentials', ({ credentials }) => credentials, warn)],

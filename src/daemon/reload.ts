@@ -34,6 +34,8 @@ export interface ReloadOptions<C> {
   readonly config: C;
   readonly source: SettingsSource<C>;
   readonly tls: Tls | null;
+  /** The rules that a configuration stands for; absent: its ACLs. */
+  readonly aclsOf?: (config: C) => Acls | undefined;
   readonly useAcls: (acls: Acls) => void;
   readonly parts: readonly SettingsPart<C>[];
   /** Gets for the ACLs and each part whether its last reload has failed. */
@@ -63,12 +65,12 @@ function checkRegular(path: string | undefined): void {
 export function watchSettings<C extends { readonly acls: Acls | undefined }>(
   options: ReloadOptions<C>,
 ): { readonly reload: () => void; readonly stop: () => void } {
-  const { source, tls, parts, failures, log } = options;
+  const { source, tls, parts, failures, log, aclsOf = ({ acls }: C) => acls } = options;
   let { config } = options;
   const filesNow = () => [source.file, fileOfAcls(config.acls), ...parts.map(({ fileOf }) => fileOf(config))];
   let stamp = stampOf(filesNow());
   let material = tls?.material;
-  const reloadAcls = aclsReloader(config.acls, options.useAcls);
+  const reloadAcls = aclsReloader(aclsOf(config), options.useAcls);
   for (const name of ['acls', ...parts.map((part) => part.name)]) failures.set(name, false);
 
   const checkCertificates = (): void => {
@@ -90,7 +92,8 @@ export function watchSettings<C extends { readonly acls: Acls | undefined }>(
   const reloadConfig = (): void => {
     for (const path of [source.file, fileOfAcls(config.acls)]) checkRegular(path);
     const next = source.read();
-    reloadAcls(next.acls);
+    checkPresence('--acls', config.acls !== undefined, next.acls !== undefined);
+    reloadAcls(aclsOf(next));
     config = next;
   };
   const reload = (): void => {
@@ -139,7 +142,7 @@ function aclsReloader(first: Acls | undefined, use: (acls: Acls) => void): (acls
   let current = first === undefined ? '' : textOf(first);
 
   return (acls) => {
-    checkPresence('--acls', first !== undefined, acls !== undefined);
+    checkPresence('--operators', first !== undefined, acls !== undefined);
     if (acls === undefined || textOf(acls) === current) return;
     current = textOf(acls);
     use(acls);

@@ -1,4 +1,5 @@
 /** The response of `GET /history/jobs` (docs/run/batch-jobs.md). Times are in seconds since 1970. */
+import { isTaskUserOfPrincipal } from '../base/task-user.js';
 import type { JobState } from './job-responses.js';
 import type { InstanceCondition, JobSpec } from './messages/job.js';
 
@@ -122,7 +123,7 @@ export interface JobRecordsJson {
 
 /** Whose job it is. Agents replace root by a user of the principal, so root says nothing about who submitted a job. */
 export function submitterOf({ user, principal }: Pick<JobRecord, 'user' | 'principal'>): string {
-  return user === 'root' ? (principal ?? user) : user;
+  return user === 'root' || isTaskUserOfPrincipal(user) ? (principal ?? user) : user;
 }
 
 /** The response of `GET /permissions/caller`. */

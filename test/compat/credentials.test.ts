@@ -34,6 +34,7 @@ describe('programs of the last release', { skip: 'missing' in released && releas
       ...['master', '--ip', '127.0.0.1', '--port', '0', '--log-level', 'info'],
       ...['--credentials', write('credentials', { credentials }), '--authenticate-http-readwrite'],
       ...['--authenticate-frameworks', '--authenticate-agents', '--authenticate-http-readonly'],
+      ...['--operators', Object.keys(SECRETS).join()],
     ]);
     master = { running, address: await addressOf(running) };
   });

@@ -43,6 +43,7 @@ function defineTests(hasJobs: boolean): void {
         '--credentials',
         write('all', { credentials: [credential] }),
         '--authenticate-frameworks',
+        '--operators=jobs',
         ...(hasJobs ? [] : ['--no-jobs']),
       ],
     });

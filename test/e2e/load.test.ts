@@ -201,7 +201,7 @@ test('without required credentials the test fails early with the reason', async 
     ['agents', 'the agent'],
     ['frameworks', 'Framework at .*'],
   ] as const) {
-    const master = await startMaster(ground, [`--authenticate-${flag}`, '--credentials', secrets]);
+    const master = await startMaster(ground, [`--authenticate-${flag}`, '--credentials', secrets, '--operators=other']);
     const { code, stderr } = await ground.run(['load', '--master', master, ...SMALL]);
     assert.notEqual(code, 0);
     assert.match(stderr, new RegExp(`${word} is not authenticated.*--principal NAME and --secret-file FILE`));
@@ -217,7 +217,7 @@ test('a master with authentication accepts tests with credentials, one at a time
   const load = { principal: 'load', secret: 'heavy' };
   const asks = ['readonly', 'readwrite', 'frameworks'].map((realm) => `--authenticate-http-${realm}`);
   const secrets = ['--credentials', write('secrets', { credentials: [load] })];
-  const masterFlags = [...asks, '--authenticate-frameworks', '--authenticate-agents', ...secrets];
+  const masterFlags = [...asks, '--operators=load', '--authenticate-frameworks', '--authenticate-agents', ...secrets];
   const master = await startMaster(ground, masterFlags);
   const unauthenticated = await ground.run(['load', '--master', master, ...SMALL]);
   assert.notEqual(unauthenticated.code, 0);

@@ -161,7 +161,7 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
 
   const dead = await open(startEtcd());
   await dead.kill();
-  await open(startMaster({ ...ofMasters, port: portOf(standby), zk: dead.url('/mete') }));
+  await open(startMaster({ ...ofMasters, operators: 'alice', port: portOf(standby), zk: dead.url('/mete') }));
   writeFileSync(files.key, 'no key');
   await fires('MeteMasterNotContending', `instance="${standby.address}"`);
   await fires('MeteElectionServerDown', `server="127.0.0.1:${dead.port}"`);

@@ -26,6 +26,7 @@ before(async () => {
     writeFileSync(join(ground.directory, name), JSON.stringify(value), { mode: 0o600 });
   }
   const masterFlags = ['--credentials', 'credentials', '--rate-limits', `file://${join(ground.directory, 'limits')}`];
+  masterFlags.push('--operators', credentials.map(({ principal }) => principal).join());
   cluster = await startCluster(ground, PORTABLE, { agents: 1, masterFlags });
 });
 

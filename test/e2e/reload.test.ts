@@ -93,7 +93,7 @@ test('an agent with authentication denies requests until it knows the ACLs of th
   const statusOf = async (path: string) => (await sendRequest(null, `http://${address}${path}`, { headers })).status;
   assert.deepEqual(await Promise.all(['/metrics', '/flags', '/health'].map(statusOf)), [403, 403, 200]);
 
-  ground.start(['master', '--ip', '127.0.0.1', '--port', String(port)]);
+  ground.start(['master', '--ip', '127.0.0.1', '--port', String(port), '--operators', 'ann']);
   await until(async () => (await statusOf('/metrics')) === 200);
 });
 
@@ -102,7 +102,7 @@ test('a reload refuses a certificate for another purpose, and takes the next val
   const client = authority.tls('ann');
   const { cert: tlsCert, key: tlsKey, ca: tlsCa } = authority.issue('m1', { purposes: ['master'] });
   const server = new Tls({ cert: tlsCert, key: tlsKey, ca: tlsCa }, undefined, 'master');
-  const master = await startMaster({ port: 0, tlsCert, tlsKey, tlsCa, history: false });
+  const master = await startMaster({ port: 0, tlsCert, tlsKey, tlsCa, history: false, operators: ['ann'] });
   t.after(() => master.close());
   const hasFailed = async (): Promise<boolean> =>
     (await (await sendRequest(client, `${master.url}/metrics`)).text()).includes(
@@ -125,7 +125,15 @@ test('a revocation closes open connections, reaches agents, and outlives its fil
   const { cert: tlsCert, key: tlsKey } = authority.issue('m1');
   const tlsCa = join(authority.directory, 'of-master.crt');
   writeFileSync(tlsCa, readFileSync(authority.ca));
-  const options = { port: 0, tlsCert, tlsKey, tlsCa, workDir: join(authority.directory, 'master'), history: false };
+  const options = {
+    port: 0,
+    tlsCert,
+    tlsKey,
+    tlsCa,
+    workDir: join(authority.directory, 'master'),
+    history: false,
+    operators: ['m1', 'ann', 'bob'],
+  };
   let master = await startMaster(options);
   t.after(() => master.close());
   const agent = await startAgent({ master: master.address, tlsCert, tlsKey, tlsCa: authority.ca });

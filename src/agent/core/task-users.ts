@@ -2,7 +2,7 @@
  * The users of tasks that would run as root without naming it: a user of their own for each principal or role, or one
  * default user for all. ACLs call the user of one's own TASK_USER; the master chooses the first that they permit.
  */
-import { TASK_USER } from '../../authorizer/actions.js';
+import { TASK_USER } from '../../base/task-user.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Resource } from '../../protocol/messages/common.js';

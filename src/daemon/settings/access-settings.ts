@@ -55,11 +55,17 @@ const COMMON = {
     'log',
     'where to record who did what (docs/operate/audit-log.md): a file, syslog, log (the log of the process) or none',
   ),
-  acls: optional(ACLS, 'access control rules (docs/operate/authorization.md); default: everything is allowed', 'acls'),
 };
 
 export const MASTER_ACCESS = {
   ...COMMON,
+  acls: optional(
+    ACLS,
+    'access control rules (docs/operate/authorization.md); default: users have only their own work',
+    'acls',
+  ),
+  operators: optional(LIST, 'without --acls: the principals that may do everything'),
+  readers: optional(LIST, 'without --acls: the principals that may view the cluster and its metrics, but no output'),
   authenticateHttpFrameworks: setting(
     FLAG,
     false,
@@ -103,6 +109,7 @@ export const MASTER_ACCESS = {
 
 export const AGENT_ACCESS = {
   ...COMMON,
+  acls: optional(ACLS, "access control rules (docs/operate/authorization.md) that apply besides the master's", 'acls'),
   secretDir: optional(PATH, 'directory with the secrets that tasks may reference, one file each; default: none'),
   authenticateHttpExecutors: setting(
     FLAG,

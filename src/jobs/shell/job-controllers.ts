@@ -291,7 +291,7 @@ class Controllers implements JobControllers {
     const seed = randomBytes(4).readUInt32LE();
     const { jobs } = this.registrar!.registry;
     const refusalOf = (job: StoredJob): string =>
-      policy.refusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
+      policy.storedRefusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
     const mayManage = (role: string): boolean =>
       this.options.state.authorizer?.approves(principal, 'MANAGE_JOBS', role) ?? false;
     const { numbering } = this;

@@ -2,6 +2,7 @@
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
 import { insertionPoint } from '../../base/insertion-point.js';
+import { isTaskUserOfPrincipal } from '../../base/task-user.js';
 import { integer, number } from '../../platform/settings/value-types.js';
 import { submitterOf } from '../../protocol/job-records.js';
 
@@ -68,7 +69,10 @@ export function allowsNumbers({ numbers }: JobFilter, first: number, last: numbe
 /** Root does not select the jobs of other principals, or `scancel --me` of an operator would end them all. */
 function allowsUser({ users, caller }: JobFilter, facts: JobFacts): boolean {
   if (users.length === 0 || users.includes(submitterOf(facts))) return true;
-  return users.includes(facts.user) && (caller === null || caller === facts.principal);
+
+  // Clients call their task user root.
+  const user = isTaskUserOfPrincipal(facts.user) ? 'root' : facts.user;
+  return users.includes(user) && (caller === null || caller === facts.principal);
 }
 
 export function matches(filter: JobFilter, facts: JobFacts): boolean {

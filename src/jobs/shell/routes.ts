@@ -163,7 +163,9 @@ async function respondToStop(exchange: Exchange, found: FoundJob, call: JobCall,
 function changing({ access: { audit }, store = null }: JobRouteOptions, readCall: ReadCall): Handler {
   return async (given, session, name, queue) => {
     const read = await readCall(given, name);
-    const call = isSubmission(read) ? withNames(read, session) : { ...read, name: session.nameOf(name) };
+    const call = isSubmission(read)
+      ? withNames(session.withOwnUser(read), session)
+      : { ...read, name: session.nameOf(name) };
     const specs = isSubmission(call) ? specsOf(call) : [];
     if (!isDryRun(call)) await confirmFiles(store, session, specs);
     if (call.type === 'ROLLBACK') await confirmRollback(store, session, call);

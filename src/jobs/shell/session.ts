@@ -4,12 +4,13 @@
  */
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { checkJob } from '../core/check-job.js';
-import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
+import { type Change, isSubmission, type JobCall, namesOf, specsOf, type Submission } from '../core/events.js';
 import { isNumberName } from '../core/numbers.js';
 import { countOf } from '../core/policies.js';
 import { roleOf } from '../core/state.js';
 import { previousOf } from '../core/versions.js';
 import { viewJob } from '../core/view.js';
+import { isUnrestricted, ruleText } from '../../authorizer/authorizer.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import type { JobRecordsJson } from '../../protocol/job-records.js';
@@ -38,6 +39,7 @@ function ownerOf({ job }: FoundJob): string | null {
 
 export class JobSession {
   private readonly policy: JobPolicy;
+  private readonly viewsAll: boolean;
 
   constructor(
     private readonly jobs: JobControllers,
@@ -45,20 +47,29 @@ export class JobSession {
     readonly client: Submitter,
   ) {
     this.policy = jobs.policy;
+    this.viewsAll = authorizer === null || isUnrestricted(authorizer, client.principal);
+  }
+
+  /** A submission with the users that its jobs run as. A job that a file leaves as it is keeps its former user. */
+  withOwnUser(call: Submission): Submission {
+    const own = (spec: JobSpec): JobSpec => this.policy.withOwnUser(this.client, spec);
+    if (call.type !== 'APPLY_ALL') return { ...call, spec: own(call.spec) };
+
+    const specs = call.specs.map(own);
+    const added = specs.filter((spec, at) => spec !== call.specs[at]).map(({ name }) => name);
+    return added.length === 0 ? call : { ...call, specs, withoutUser: [...(call.withoutUser ?? []), ...added] };
   }
 
   /** The jobs that the client may view. */
   list(): FoundJob[] {
     const all = this.jobs.list();
-    return this.authorizer === null ? all : all.filter((found) => this.mayView(factsOf(found)));
+    return this.viewsAll ? all : all.filter((found) => this.mayView(factsOf(found)));
   }
 
   /** The jobs of the client and its teams that a restored backup lacks, although agents have their tasks or volumes. */
   missingNames(): string[] {
     return this.jobs.missingNames(({ principal, role }) => {
-      return (
-        this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role)
-      );
+      return this.viewsAll || principal === this.client.principal || this.mayManage(role) || this.mayRead(role);
     });
   }
 
@@ -197,7 +208,8 @@ export class JobSession {
     const found = this.find(call.name);
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
     const started = startedSpec(call, found);
-    const refusal = started === null ? this.stopRefusal(found) : this.startRefusal(found, started);
+    const refusal =
+      started === null ? this.stopRefusal(found) : this.startRefusal(found, started, raisedPriority(call, found));
     if (refusal !== null) return deny(refusal);
     if (asksForTakeover(call) && this.isOfOther(call.name)) {
       if (this.mayManage(roleOf(found.job))) return this.jobs.call(this.client, call, answer, [found]);
@@ -279,13 +291,14 @@ export class JobSession {
     if (owner === principal || (this.authorizer?.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '') ?? true)) {
       return null;
     }
-    const message = `The job ${name} belongs to another principal, whose jobs you may not change (ACL teardown_frameworks)`;
+    const rule = ruleText(this.authorizer, 'ACL teardown_frameworks');
+    const message = `The job ${name} belongs to another principal, whose jobs you may not change ${rule}`;
     return aclDenial(message, 'teardown_frameworks', principal);
   }
 
   /** Starting instances needs the permission to submit the same job. */
-  private startRefusal(found: FoundJob, spec: JobSpec): Rejection | null {
-    return this.stopRefusal(found) ?? this.policy.refusal(this.client, spec);
+  private startRefusal(found: FoundJob, spec: JobSpec, newPriority?: number): Rejection | null {
+    return this.stopRefusal(found) ?? this.policy.restartRefusal(this.client, spec, newPriority);
   }
 
   private mayView({ principal: owner, role, user }: JobFacts): boolean {
@@ -302,6 +315,12 @@ export class JobSession {
 /** The caller must ask for it, since a description that another principal has written then runs with its permissions. */
 function asksForTakeover(call: JobCall): boolean {
   return (call.type === 'RESTART' || call.type === 'ROLLBACK') && call.takesOver === true;
+}
+
+/** The priority to which a call raises a job; undefined if it does not. */
+function raisedPriority(call: Change, { job }: FoundJob): number | undefined {
+  const priority = call.type === 'ADJUST' ? (call.changes.priority ?? 0) : 0;
+  return priority > (job.stored.spec.priority ?? 0) ? priority : undefined;
 }
 
 /** The description of which a call may start instances; null if it starts none. Throws MeteError if it is invalid. */

@@ -1,12 +1,20 @@
 /**
  * Defines the permissions needed for each call from a framework, agent or operator. Error messages for missing
- * permissions are worded as in Mesos. If no ACLs are configured, each check costs only one comparison.
+ * permissions are worded as in Mesos. Without ACLs, each check of an operator's work costs only a few comparisons.
  *
  * Facts: the behaviour follows `ActionObject` and its uses in Mesos' master.
  */
 import { type Acls, aclsToJson } from '../../authorizer/acls.js';
-import { type Action, TASK_USER } from '../../authorizer/actions.js';
-import { createAuthorizer, managesRole } from '../../authorizer/authorizer.js';
+import type { Action } from '../../authorizer/actions.js';
+import { isTaskUserOfPrincipal, TASK_USER, taskUserOf } from '../../base/task-user.js';
+import {
+  type Authorizer,
+  createAuthorizer,
+  isLimitedMember,
+  managesRole,
+  ruleText,
+} from '../../authorizer/authorizer.js';
+import { memberOf, nameInAcls, privilegeIn } from '../../authorizer/members.js';
 import { asLists } from '../../authorizer/rules.js';
 import { cached } from '../../base/cached.js';
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
@@ -35,9 +43,11 @@ const texts = new WeakMap<Acls, AclTexts>();
 /**
  * Serializes the ACLs for agents, replacing each team (a named group of principals) by its members.
  * - `acls` omits the newer ACL types, which agents before 0.2.0 would reject.
- * - `fullAcls` has all types. It is present only if there are `read_jobs` or `share_roles` rules.
+ * - `fullAcls` has all types. It is present only for `read_jobs` or `share_roles` rules, or those of members.
  */
 function textsOf(written: Acls): AclTexts {
+  if (written.members !== undefined) return { fullAcls: JSON.stringify(aclsToJson(written)) };
+
   const acls = asLists(written);
   const {
     set_priorities: _priorities,
@@ -90,6 +100,21 @@ export function isPermittedByTeam(
   return roles.every((role) => managesRole(authorizer, principal, role));
 }
 
+/** The principal whose permissions a framework has. */
+export function subjectOf(authorizer: Authorizer | null, info: FrameworkInfo): string | null {
+  return authorizer?.members === undefined ? (info.principal ?? null) : memberOf(info);
+}
+
+/** Whether a framework may launch anything: the rules of members apply, and it belongs to an operator or runs jobs. */
+function launchesFreely(authorizer: Authorizer, { user }: FrameworkInfo): boolean {
+  return authorizer.members !== undefined && !isTaskUserOfPrincipal(user);
+}
+
+function mayRunAs(authorizer: Authorizer, info: FrameworkInfo, user: string): boolean {
+  const subject = subjectOf(authorizer, info);
+  return authorizer.approves(subject, 'RUN_TASK', nameInAcls(subject, user));
+}
+
 export function isPermitted(state: MasterState, principal: string | null, needed: Permission): boolean {
   const isListed = state.authorizer?.approves(principal, needed.action, needed.object) ?? true;
   return isListed || isPermittedByTeam(state, principal, needed);
@@ -105,7 +130,7 @@ const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthoriz
  * for "the agent's default user". If root were permitted, the tasks might really run as root.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
-  if (authorizer === null || settings.rootSubmissions === false) return false;
+  if (authorizer === null || authorizer.members !== undefined || settings.rootSubmissions === false) return false;
 
   const { approves } = authorizerOfLists(authorizer.acls);
   if (approves(principal, 'RUN_TASK', login) || approves(principal, 'RUN_TASK', 'root')) return false;
@@ -125,13 +150,14 @@ export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: Frame
  */
 export function defaultUserOf(
   { authorizer }: MasterState,
-  { info: { user, principal } }: Framework,
+  { info }: Framework,
   { defaultUsers }: Agent,
   container?: ContainerInfo,
 ): string | undefined {
+  const { user } = info;
   if (defaultUsers.length === 0 || (user !== 'root' && user !== '')) return undefined;
   const users = [...(hasImage(container) ? ['root'] : []), ...defaultUsers];
-  return users.find((name) => authorizer?.approves(principal ?? null, 'RUN_TASK', name) ?? true);
+  return users.find((name) => authorizer === null || mayRunAs(authorizer, info, name));
 }
 
 /** The hint to append to the error if the ACLs permit none of the agent's default users. */
@@ -153,30 +179,60 @@ function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: T
 }
 
 /**
- * Why a principal may not set this priority; null if it may. Without the ACL `set_priorities`, every principal may set
- * any priority, even with `permissive: false`.
+ * Why a principal may not set this priority; null if it may. If an ACL file lacks the list `set_priorities`, every
+ * principal may set any priority, even with `permissive: false`.
  */
-export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Rejection | null {
-  if (!(priority > 0) || state.authorizer?.acls.lists.set_priorities === undefined) return null;
-  if (state.authorizer.approves(principal, 'SET_PRIORITY', String(priority))) return null;
+export function priorityRefusal(
+  { authorizer }: MasterState,
+  principal: string | null,
+  priority: number,
+): Rejection | null {
+  if (!(priority > 0) || authorizer === null) return null;
+  if (authorizer.members === undefined && authorizer.acls.lists.set_priorities === undefined) return null;
+  if (authorizer.approves(principal, 'SET_PRIORITY', String(priority))) return null;
   const who = principal ?? 'An unauthenticated client';
-  const message = `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
+  const message = `${who} is not authorized to set the priority ${priority} ${ruleText(authorizer, 'ACL set_priorities')}`;
   const { facts } = aclDenial(message, 'set_priorities', principal);
   return { message, facts: { ...facts, priority } };
 }
 
 function taskPriorityRefusal(state: MasterState, { info }: Framework, { labels }: TaskInfo): Refusal {
   const priority = labels === undefined ? 0 : Number(labelValue(labels, PREEMPTION_LABELS.priority));
-  return priorityRefusal(state, info.principal ?? null, priority)?.message ?? null;
+  return priorityRefusal(state, subjectOf(state.authorizer, info), priority)?.message ?? null;
+}
+
+/** Why a user's framework may not have the container or the volumes of a task or executor. */
+function confinementRefusal(
+  { authorizer }: MasterState,
+  { info }: Framework,
+  { container, resources = [] }: TaskInfo | ExecutorInfo,
+): Refusal {
+  const member = memberOf(info);
+  if (!isLimitedMember(authorizer, member)) return null;
+
+  const foreign = resources.find(
+    ({ disk }) => disk?.persistence !== undefined && disk.persistence.principal !== member,
+  );
+  const wanted = foreign === undefined ? privilegeIn(container) : 'the persistent volumes of others';
+  return wanted === null ? null : `Only operators may use ${wanted}`;
+}
+
+/** Why a framework may not launch a task whose user is permitted. */
+function taskRefusal(state: MasterState, framework: Framework, task: TaskInfo): Refusal {
+  return (
+    taskPriorityRefusal(state, framework, task) ??
+    confinementRefusal(state, framework, task) ??
+    (task.executor === undefined ? null : confinementRefusal(state, framework, task.executor))
+  );
 }
 
 /** Why a framework is not authorized to launch a task, in Mesos' words. */
 export function launchRefusal(state: MasterState, framework: Framework, agent: Agent, task: TaskInfo): Refusal {
   const { authorizer } = state;
-  if (authorizer === null) return null;
+  if (authorizer === null || launchesFreely(authorizer, framework.info)) return null;
   const info = infoOn(state, framework, agent, task);
   const user = userOfTask(task, info);
-  if (authorizer.approves(info.principal ?? null, 'RUN_TASK', user)) return taskPriorityRefusal(state, framework, task);
+  if (mayRunAs(authorizer, info, user)) return taskRefusal(state, framework, task);
   const hint = hintFor(framework, agent, user);
   return `Principal '${info.principal ?? ''}' no authorized to ${launchText(framework, task, user)}${hint}`;
 }
@@ -191,20 +247,21 @@ export function groupRefusal(
   framework: Framework,
   agent: Agent,
   tasks: readonly TaskInfo[],
-  { executorId, command }: ExecutorInfo,
+  executor: ExecutorInfo,
 ): Refusal {
   const { authorizer } = state;
-  if (authorizer === null) return null;
+  if (authorizer === null || launchesFreely(authorizer, framework.info)) return null;
+  const { executorId, command } = executor;
   const info = infoOn(state, framework, agent);
   const executorUser = command?.user ?? info.user;
-  if (command !== undefined && !authorizer.approves(info.principal ?? null, 'RUN_TASK', executorUser)) {
+  if (command !== undefined && !mayRunAs(authorizer, info, executorUser)) {
     return `Executor '${executorId}' is not authorized to run under user '${executorUser}'`;
   }
-  let refusal: Refusal = null;
+  let refusal = confinementRefusal(state, framework, executor);
   for (const task of tasks) {
     const user = userOfTask(task, info);
-    refusal = taskPriorityRefusal(state, framework, task) ?? refusal;
-    if (authorizer.approves(info.principal ?? null, 'RUN_TASK', user)) continue;
+    refusal = taskRefusal(state, framework, task) ?? refusal;
+    if (mayRunAs(authorizer, info, user)) continue;
     refusal = `Task '${task.taskId}' is not authorized to${launchText(framework, task, user)}`;
   }
   return refusal;
@@ -231,7 +288,7 @@ export function registrationRefusal(
   if (authorizer === null) return null;
   const roles = [...frameworkRoles(info)].sort();
   if (roles.length === 0 && isOfJobs(link)) return null;
-  const subject = info.principal ?? null;
+  const subject = subjectOf(authorizer, info);
   const isAllowed =
     roles.length === 0
       ? authorizer.approves(subject, 'REGISTER_FRAMEWORK', '')
@@ -240,6 +297,23 @@ export function registrationRefusal(
 
   const message = `Not authorized to register framework ${info.id ?? ''} with roles ${printSet(roles)}`;
   return aclDenial(message, 'register_frameworks', subject);
+}
+
+/** The principal of a connection whose framework must run as that principal's task user; null for other connections. */
+export function confinedPrincipalOf({ authorizer }: MasterState, link: LinkRecord | undefined): string | null {
+  const principal = link?.principal ?? null;
+  return isLimitedMember(authorizer, principal) && !isOfJobs(link) ? principal : null;
+}
+
+/** Why a connection may not have a framework with this user, which decides whose rights the framework has. */
+export function frameworkUserRefusal(state: MasterState, link: LinkRecord, { user }: FrameworkInfo): Rejection | null {
+  const principal = confinedPrincipalOf(state, link);
+  if (principal === null || user === taskUserOf(principal)) return null;
+  return aclDenial(
+    `${principal} is not authorized to run tasks as user ${user} (only operators may)`,
+    'run_tasks',
+    principal,
+  );
 }
 
 /** Why the certificate of a peer does not permit it to be an agent or a framework. */
@@ -269,6 +343,11 @@ export function agentAccessRefusal(
   const refusal = certificateRefusal(link, 'agent');
   if (refusal !== null) return refusal;
   if (authorizer === null) return null;
+  if (authorizer.members !== undefined) {
+    // A password, or a certificate that states no purpose, may be a user's, and an agent receives the tasks of all.
+    if (link.purposes !== undefined || !isLimitedMember(authorizer, principal)) return null;
+    return `Not authorized to ${verb} agent: '${principal}' has no certificate for agents, and is not in --operators`;
+  }
   const permissions: Permission[] = [{ action: 'REGISTER_AGENT' }];
   if (resources.some((item) => topReservation(item) !== undefined)) permissions.push(...reservePermissions(resources));
   if (permissions.every(({ action, object }) => authorizer.approves(principal, action, object))) return null;
@@ -277,14 +356,11 @@ export function agentAccessRefusal(
 }
 
 /** Why a framework is not authorized to perform an operation on resources. */
-export function operationRefusal(
-  state: MasterState,
-  { info: { principal } }: Framework,
-  operation: OperationMessage,
-): Refusal {
+export function operationRefusal(state: MasterState, { info }: Framework, operation: OperationMessage): Refusal {
   if (state.authorizer === null) return null;
+  const principal = subjectOf(state.authorizer, info);
   const permissions = requiredPermissions(operation);
-  const refused = permissions.find((needed) => !isPermitted(state, principal ?? null, needed));
+  const refused = permissions.find((needed) => !isPermitted(state, principal, needed));
   return refused === undefined ? null : `Principal '${principal ?? ''}' no authorized to ${printPermission(refused)}`;
 }
 

@@ -135,6 +135,8 @@ export type MasterEvent =
        * no purpose, or if the peer authenticated without a certificate.
        */
       readonly purposes?: readonly Purpose[];
+      /** True for a framework of the v1 API; absent for other peers. */
+      readonly isV1?: boolean;
     }
   /**
    * Launched tasks could not be sent to their agent: the message exceeds the frame size limit or the agent's version

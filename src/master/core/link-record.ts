@@ -11,6 +11,8 @@ export interface RecordOfLink<Owner> {
   principal: string | null;
   /** True after authentication, or if authentication is not required. */
   isAuthenticated: boolean;
+  /** Whether the peer is a framework of the v1 API. */
+  isV1?: boolean | undefined;
   /** The purposes that the peer's certificate allows: master, agent or user. If absent, all are allowed. */
   purposes?: readonly Purpose[] | undefined;
 }

@@ -185,6 +185,7 @@ function linkAuthenticated(state: MasterState, event: Extract<MasterEvent, { typ
   if (link === undefined) return;
   link.principal = event.principal;
   link.purposes = event.purposes;
+  link.isV1 = event.isV1;
   link.isAuthenticated = true;
 }
 

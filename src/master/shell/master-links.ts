@@ -4,6 +4,7 @@ import type { LinkId, LogFunction } from '../../base/core.js';
 import type { FailureLimit } from '../../base/failure-limit.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { intoRows, type WithColumns } from '../../protocol/codec/columns.js';
+import { JOBS_REMOTE } from '../../protocol/job-identity.js';
 import { AGENT_CALLS } from '../../protocol/messages/agent.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
@@ -147,7 +148,7 @@ export function createLinks(
   return links;
 }
 
-type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'purposes'>;
+type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'isV1' | 'purposes'>;
 
 /** Accepts connections, both native and of the v1 API. */
 export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, runner: MasterRunner): LinkAcceptors {
@@ -170,7 +171,7 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
     open(link, principal) {
       const id = links.openMessageLink(link);
       opened(id, link);
-      authenticated(id, principal);
+      authenticated(id, principal, link.remote === JOBS_REMOTE ? {} : { isV1: true });
       return id;
     },
   };

@@ -104,7 +104,8 @@ export class MasterRoster {
 
     const others = [...this.peers.values()].map(view).sort((a, b) => a.address.localeCompare(b.address));
     const leader = view({ info: self, seenMs: nowMs(), report: own });
-    return [{ ...leader, state: 'leading', has_acls: acls() !== undefined }, ...others];
+    const rules = acls();
+    return [{ ...leader, state: 'leading', has_acls: rules !== undefined && rules.members === undefined }, ...others];
   }
 
   /** Since when the oldest of the other masters is known; Infinity if there is none. */

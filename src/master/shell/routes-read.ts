@@ -2,6 +2,7 @@
  * The read-only endpoints of Mesos' older API. State is served by the leader only; health, version, flags and metrics
  * by every master. Large responses are generated in chunks, so that the master is not blocked.
  */
+import { isLimitedMember, ruleText } from '../../authorizer/authorizer.js';
 import { permissionsOf } from '../../authorizer/permissions.js';
 import { defined } from '../../base/defined.js';
 import { parseDuration } from '../../base/duration.js';
@@ -256,7 +257,8 @@ export function readRoutes(options: ReadOptions): Route[] {
     json('/maintenance/status', (_query, principal) => [printV1Json(clusterStatus, statusOf(context, principal))]),
     json('/permissions/user', (query, principal) => {
       const login = query.get('login') ?? 'root';
-      return whole({ user: replacesLogin(state, principal, login) ? 'root' : login });
+      const isReplaced = isLimitedMember(authorizer, principal) || replacesLogin(state, principal, login);
+      return whole({ user: isReplaced ? 'root' : login });
     }),
     json(
       '/permissions/caller',
@@ -300,7 +302,8 @@ function permissionsRoute({ access, state }: ReadContext, leadershipStatus: () =
 
       const principal = new URLSearchParams(exchange.request.query).get('principal') ?? client;
       if (principal !== client && !access.approves(client, 'VIEW_FLAGS')) {
-        return respondText(exchange, 403, `${FORBIDDEN} You may see only your own permissions (ACL view_flags)`);
+        const reason = `You may not see the permissions of others ${ruleText(access.authorizer, 'ACL view_flags')}`;
+        return respondText(exchange, 403, `${FORBIDDEN} ${reason}`);
       }
       await respondPieces(exchange, [JSON.stringify(permissionsOf(state.authorizer?.acls ?? null, principal))]);
     },

@@ -424,3 +424,15 @@ test('the revocation of a user warns that their jobs need a takeover', async (t)
   assert.match((await certs('revoke', 'dave')).out, /start no more instances.*takes it over with mete apply/s);
   assert.doesNotMatch((await certs('revoke', 'm1')).out, /jobs/);
 });
+
+test('all masters get the operators of the first: admin, and the first user named with it', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const operatorsOf = (name: string): unknown =>
+    loadConfig(MASTER_SETTINGS, {}, {}, join(dir, name, 'master.json')).operators;
+  await certs('init');
+  assert.match((await certs('issue', 'm1=10.77.0.1', 'ops', 'ann')).out, /the operators are admin, ops;/);
+  await certs('issue', 'm2=10.77.0.2', '--for', 'master');
+  await certs('issue', 'm3=10.77.0.3', '--for', 'master', '--set', 'acls={}');
+  await certs('issue', 'bob', 'm1', '--renew');
+  assert.deepEqual(['m1', 'm2', 'm3'].map(operatorsOf), [['admin', 'ops'], ['admin', 'ops'], undefined]);
+});

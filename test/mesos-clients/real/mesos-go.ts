@@ -100,7 +100,11 @@ export const MESOS_GO: Client = {
       const files = new TestAuthority(directory).issue('cluster');
       const flags = transitionFlags(files);
       const resources = 'cpus:4;mem:4096;disk:1024;ports:[31100-31199]';
-      const secure = await startCluster(ground, KIND, { resources, masterFlags: flags, agentFlags: flags });
+      const secure = await startCluster(ground, KIND, {
+        resources,
+        masterFlags: [...flags, '--operators', 'cluster'],
+        agentFlags: flags,
+      });
       await example(secure, programs, files.ca);
     });
     await check({ program: 'msh', what: 'commands that succeed and fail' }, () => shell(cluster, programs, []));

@@ -76,7 +76,7 @@ async function words({ ground, directory }: Context, python: string, times: numb
   // PyMesos knows only clear text, which a cluster with TLS can accept, too.
   const name = `cluster-${times}`;
   const flags = times === 1 ? transitionFlags(new TestAuthority(directory, `ca-${times}`).issue(name)) : [];
-  const more = { masterFlags: flags, agentFlags: flags };
+  const more = { masterFlags: [...flags, '--operators', name], agentFlags: flags };
   // The program checks its number of tasks once for each event, so it fails if its last event has two offers.
   const cluster = await startCluster(ground, KIND, { agents: 1, resources: 'cpus:2;mem:2048', ...more });
   const novel = readFileSync(NOVEL, 'utf8');

@@ -29,9 +29,10 @@ export function makeSecure(directory: string): Secure {
   const revoked = revocationList(authority.authority, [{ serialNumber: '0a', atMs: Date.now() }]);
   writeFileSync(trusted, readFileSync(ca, 'utf8') + revoked);
   const tls = { LIBPROCESS_SSL_ENABLED: '1', LIBPROCESS_SSL_CA_FILE: trusted };
+  const operators = ['--operators', `cluster,java,${CREDENTIAL.principal}`];
   return {
     options: {
-      masterFlags: [...flags, '--authenticate-http-frameworks', '--credentials', credentials],
+      masterFlags: [...flags, '--authenticate-http-frameworks', '--credentials', credentials, ...operators],
       agentFlags: [...flags, '--authenticate-http-executors', '--jwt-secret-key', tokens],
     },
     certificate: { ...tls, LIBPROCESS_SSL_CERT_FILE: cert, LIBPROCESS_SSL_KEY_FILE: key },

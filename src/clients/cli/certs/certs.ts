@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
+import { orElse } from '../../../base/or-else.js';
 import { PURPOSES, type Purpose } from '../../../base/peer-certificate.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import { integer, oneOf } from '../../../platform/settings/value-types.js';
@@ -27,6 +28,8 @@ import {
   FILES,
   givenSettings,
   isGenerated,
+  type Settings,
+  settingsIn,
 } from './configuration.js';
 import { environmentOf, membersIn, settingsOfCluster, withMembers, withPort, writeMembers } from './etcd.js';
 import {
@@ -64,6 +67,9 @@ export interface IssueFlags {
 
 export const DAYS = integer({ min: 1, max: 36_500 });
 
+/** The principal whose password `mete certs init` makes. */
+const ADMIN = 'admin';
+
 const PURPOSE = oneOf(PURPOSES);
 
 export const DAY_MS = 24 * 3600 * 1000;
@@ -82,7 +88,7 @@ export function initAuthority({ dir, name, days }: InitFlags, { out }: CommandCo
   const made = createAuthority({ name, days: lifetime });
   write(key, made.key, true);
   write(cert, made.cert);
-  const credentials = { credentials: [{ principal: 'admin', secret: randomPassword() }] };
+  const credentials = { credentials: [{ principal: ADMIN, secret: randomPassword() }] };
   write(join(dir, FILES.credentials), `${JSON.stringify(credentials, null, 2)}\n`, true);
   out(`made a certificate authority in ${dir}; keep ${key} secret: it is needed only to issue certificates`);
   out(`the password of admin for the web UI is in ${join(dir, FILES.credentials)}`);
@@ -162,6 +168,24 @@ function daysLeftOf(authority: Certificate, dir: string): number {
   return rejectValue('--dir', dir, `its authority expired on ${validTo}`, 'replace it with mete certs rotate');
 }
 
+/**
+ * The setting `operators` of new masters: that of the masters in the directory, since all must agree. The first ones get
+ * admin, and the first user that is named with them.
+ */
+function operatorsOf(dir: string, known: ReadonlyMap<string, X509Certificate>, planned: readonly Planned[]): Settings {
+  const masters = [...known].filter(([name, certificate]) => {
+    return purposeIn(certificate) !== 'agent' && existsSync(join(dir, name, 'master.json'));
+  });
+  const user = planned.find(({ purpose }) => purpose === 'user');
+  if (masters.length === 0) return { operators: user === undefined ? [ADMIN] : [...new Set([ADMIN, user.name])] };
+
+  const named = masters.map(([name]) =>
+    orElse(() => settingsIn(join(dir, name), 'master.json')['operators'], undefined),
+  );
+  const operators = named.find((found) => found !== undefined);
+  return operators === undefined ? {} : { operators };
+}
+
 const TEXTS = { master: 'a master', agent: 'an agent', user: 'a user', any: 'any purpose' } as const;
 
 /** The purpose that the flags ask for. Throws MeteError. */
@@ -208,6 +232,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
   for (const { name, purpose } of planned) purposes.set(name, purpose);
   const isStrict = ![...purposes.values()].includes(null);
 
+  const operators = operatorsOf(dir, known, planned);
   const certificates = planned.map((plan) => {
     const { name, hosts, purpose } = plan;
     const settings = hosts.length === 0 ? {} : givenSettings(set, purpose);
@@ -235,6 +260,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     if (members.length > 0 && (isNewMachine || etcd))
       addSettings(place, settingsOfCluster(place, machineOf(certificate), members));
     addSettings(place, settings);
+    if (isNewMachine && purpose !== 'agent' && lacksRules(place)) addSettings(place, { 'master.json': operators });
 
     const member = members.find((other) => other.name === name);
     if (member !== undefined && (etcd || !isRenewal)) {
@@ -252,7 +278,19 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     const hasSameSettings = hosts.length > 0 && known.has(name) && !etcd && set.length === 0 && !changed.includes(name);
     if (hasSameSettings) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
   }
+  const master = certificates.find(({ name, purpose }) => purpose === 'master' && !known.has(name));
+  if (master !== undefined) reportOperators(join(dir, master.name), out);
   reportAddresses(changed, out);
+}
+
+function lacksRules(place: string): boolean {
+  const { acls, operators } = settingsIn(place, 'master.json');
+  return (acls ?? operators) === undefined;
+}
+
+function reportOperators(place: string, out: CommandContext['out']): void {
+  const { operators } = settingsIn(place, 'master.json');
+  if (Array.isArray(operators)) out(`the operators are ${operators.join(', ')}; other users have only their own work`);
 }
 
 function reportAddresses(names: readonly string[], out: CommandContext['out']): void {

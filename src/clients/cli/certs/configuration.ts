@@ -72,12 +72,15 @@ export function configurationsFor(purpose: Purpose | null, isStrict: boolean): R
   return { 'master.json': printed({ ...tls, ...passwords, ...MASTER }), 'agent.json': printed({ ...tls, ...AGENT }) };
 }
 
+/** As `addSettings` appends it to a generated file. */
+const OPERATORS = /,\n {2}"operators": \[[^\]]*\]\n/;
+
 /** Whether a configuration is as some version of `mete certs issue` has written it. */
 export function isGenerated(name: ConfigurationName, text: string): boolean {
   const known = [true, false].flatMap((isStrict) =>
     (['master', 'agent'] as const).map((purpose) => configurationsFor(purpose, isStrict)[name]),
   );
-  return [printed(FORMER[name]), ...known].includes(text);
+  return [printed(FORMER[name]), ...known].includes(text.replace(OPERATORS, '\n'));
 }
 
 /**

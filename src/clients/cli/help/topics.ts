@@ -43,8 +43,8 @@ const MASTER: Topics = {
   'Stored state': 'work-dir registry registry-*',
   'Standby masters (docs/operate/high-availability.md)': 'zk zk-session-timeout quorum',
   'Security (docs/operate/security.md)':
-    'insecure credentials authenticate-* authentication-* bind-agent-ids session-key acls root-submissions ' +
-    'rate-limits audit-log',
+    'insecure credentials authenticate-* authentication-* bind-agent-ids session-key operators readers acls ' +
+    'root-submissions rate-limits audit-log',
   'Jobs and their files': 'jobs jobs-* plan-order store store-* notify-hosts',
   'Sharing the cluster':
     'roles weights role-sorter usage-half-life framework-sorter fair-sharing-excluded-resource-names',

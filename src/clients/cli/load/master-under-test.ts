@@ -17,6 +17,7 @@ import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { clientAt, type MasterClient } from '../master-client.js';
 import { lastLine, type ChildDaemon } from '../../../daemon/child-process.js';
 import { openRunningMaster, type RunningMaster } from './running-master.js';
+import { LOAD_PRINCIPAL } from './surroundings.js';
 
 export type ServingMember = ChildDaemon & { readonly address: string };
 
@@ -60,7 +61,9 @@ export async function openMaster(
       throw invalid('--master-flag', journal, reason, hint);
     }
     const users = userSecret === null ? [] : userFlags(setup, userSecret, processes);
-    const flags = [...flagsOf(setup, config, tls), ...users];
+    const principals = [...(tls === null ? [] : [LOAD_PRINCIPAL]), ...(userSecret === null ? [] : usersOf(setup))];
+    const operators = principals.length === 0 ? [] : [`--operators=${principals.join()}`];
+    const flags = [...flagsOf(setup, config, tls), ...users, ...operators];
     if (zk === undefined) return openAlone(setup, flags, processes);
     return openElected(zk, config, flags, processes, tls);
   }
@@ -118,10 +121,14 @@ function flagsOf(setup: Setup, { engine, transport }: TestConfiguration, tls: Tl
   return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...preemption, ...own];
 }
 
+function usersOf({ parameters }: Setup): string[] {
+  return Array.from({ length: parameters.jobUsers ?? 1 }, (_, i) => `u${i}`);
+}
+
 /** Writes the credentials of the users of jobs, and returns the flags that make the master require them. */
-function userFlags({ parameters }: Setup, secret: string, { workDir }: TestProcesses): string[] {
+function userFlags(setup: Setup, secret: string, { workDir }: TestProcesses): string[] {
   const file = join(workDir, 'credentials.json');
-  const credentials = Array.from({ length: parameters.jobUsers ?? 1 }, (_, i) => ({ principal: `u${i}`, secret }));
+  const credentials = usersOf(setup).map((principal) => ({ principal, secret }));
   writeFileSync(file, JSON.stringify({ credentials }), { mode: 0o600 });
   return [`--credentials=${file}`, '--authenticate-http-readwrite'];
 }

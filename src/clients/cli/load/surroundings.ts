@@ -11,10 +11,13 @@ import type { CommandContext } from '../context.js';
  */
 export const GENERATOR_FLAGS = ['--max-semi-space-size=8', '--no-parallel-scavenge', '--heap-growing-percent=300'];
 
+/** The name in the certificate that all processes of a test share. */
+export const LOAD_PRINCIPAL = 'load';
+
 /** Makes certificates for the master, agents and frameworks of a test. */
 export function certificatesIn(directory: string, curves?: string): TlsFiles {
   const authority = createAuthority({ name: 'mete load', days: 1 });
-  const { cert, key } = issueCertificate(authority, { name: 'load', hosts: ['127.0.0.1'], days: 1 });
+  const { cert, key } = issueCertificate(authority, { name: LOAD_PRINCIPAL, hosts: ['127.0.0.1'], days: 1 });
   const files = { ca: join(directory, 'ca.crt'), cert: join(directory, 'tls.crt'), key: join(directory, 'tls.key') };
   writeFileSync(files.ca, authority.cert);
   writeFileSync(files.cert, cert);

@@ -1,4 +1,6 @@
 /** The HTTP API of the file store (docs/internals/file-store.md). Clients upload as principals; agents have tickets. */
+import { memberKind } from '../../../authorizer/authorizer.js';
+import { aclDenial } from '../../../base/error-facts.js';
 import { ERRORS, invalid, MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { MIB } from '../../../base/size.js';
@@ -101,6 +103,11 @@ function writeRoute({ access, leadershipStatus, state, store }: StoreRouteOption
       if (principal === null && state.settings.authenticateFrameworks) {
         const message = 'Uploads need an authenticated client, as frameworks do';
         return respondRejection(exchange, 403, { message, facts: { kind: 'PRINCIPAL_REQUIRED' } });
+      }
+
+      if (memberKind(access.authorizer, principal) === 'reader') {
+        const message = `${principal} is a reader, and may upload no files`;
+        return respondRejection(exchange, 403, aclDenial(message, 'register_frameworks', principal));
       }
 
       try {

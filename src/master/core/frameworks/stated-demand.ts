@@ -11,7 +11,7 @@ import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { priorityRefusal } from '../authorization.js';
+import { priorityRefusal, subjectOf } from '../authorization.js';
 import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
 import { refusalOf } from '../validation/index.js';
@@ -21,7 +21,7 @@ export const NO_DEMAND: DemandMessage = {};
 /** Validates and authorizes the demand in a framework's call. Returns it in the allocator's format, or a rejection. */
 export function readDemand(
   state: MasterState,
-  { principal }: FrameworkInfo,
+  info: FrameworkInfo,
   roles: ReadonlySet<string>,
   call: DemandCall,
 ): DemandByRole | Rejection {
@@ -32,7 +32,7 @@ export function readDemand(
   if (invalid !== null) return { message: invalid };
   if (state.authorizer === null) return byRole;
   for (const { priority = 0 } of [...byRole.values()].flat()) {
-    const refusal = priorityRefusal(state, principal ?? null, priority);
+    const refusal = priorityRefusal(state, subjectOf(state.authorizer, info), priority);
     if (refusal !== null) return refusal;
   }
   return byRole;

@@ -4,15 +4,24 @@
  */
 import { defined } from '../../../base/defined.js';
 import { plainRejection, type Rejection } from '../../../base/error-facts.js';
+import { taskUserOf } from '../../../base/task-user.js';
 import { withFields } from '../../../base/with-fields.js';
 import { nameOfOutsider } from '../../../protocol/job-identity.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { hasUnacknowledgedStarts } from '../../../protocol/messages/unacknowledged-starts.js';
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
-import { identityRefusal, isOfJobs, registrationRefusal, replacesLogin } from '../authorization.js';
+import {
+  confinedPrincipalOf,
+  frameworkUserRefusal,
+  identityRefusal,
+  isOfJobs,
+  registrationRefusal,
+  replacesLogin,
+} from '../authorization.js';
 import { frameworkUpdated } from '../changes.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import type { MasterEffect } from '../events.js';
@@ -104,6 +113,7 @@ export function subscribe(
   const refusal =
     admissionRefusal(state, call) ??
     identity ??
+    frameworkUserRefusal(state, link, frameworkInfo) ??
     plainRejection(optionsRefusal(state, call)) ??
     validateDemand(state, frameworkInfo, roles, call) ??
     registrationRefusal(state, frameworkInfo, link);
@@ -122,11 +132,23 @@ export function subscribe(
  * `runsJobs` is set only for the master's own job controllers, whatever the call says.
  */
 function withIdentity<C extends Subscription>(state: MasterState, link: LinkRecord | undefined, call: C): C {
-  const { runsJobs: _ignored, userIsLogin = false, ...given } = call.frameworkInfo;
+  const { runsJobs: _ignored, userIsLogin: _isLogin, ...given } = call.frameworkInfo;
   const principal = given.principal ?? link?.principal ?? undefined;
   const own = isOfJobs(link) ? { runsJobs: true } : { name: nameOfOutsider(given.name) };
-  const user = userIsLogin && replacesLogin(state, principal ?? null, given.user) ? 'root' : given.user;
+  const user = userFor(state, link, call.frameworkInfo, principal ?? null);
   return { ...call, frameworkInfo: { ...given, user, ...defined({ principal }), ...own } };
+}
+
+/** Replaces a user that is only a default. Clients of the v1 API cannot say whether it is, and most send their login. */
+function userFor(
+  state: MasterState,
+  link: LinkRecord | undefined,
+  { user, userIsLogin = false }: FrameworkInfo,
+  principal: string | null,
+): string {
+  const confined = confinedPrincipalOf(state, link);
+  if (confined === null) return userIsLogin && replacesLogin(state, principal, user) ? 'root' : user;
+  return userIsLogin || link?.isV1 === true || user === 'root' || user === '' ? taskUserOf(confined) : user;
 }
 
 function subscribeNew(
@@ -186,7 +208,8 @@ function resubscribe(
   // Fields such as `user` normally cannot change on resubscription. Job controllers are exempt, because earlier
   // releases registered them with a different user (that of the master's process).
   const frameworkInfo = isOfJobs(link) ? call.frameworkInfo : keepImmutable(known.info, call.frameworkInfo);
-  const refusal = plainRejection(validatePrincipal(known.info, frameworkInfo));
+  const refusal =
+    plainRejection(validatePrincipal(known.info, frameworkInfo)) ?? frameworkUserRefusal(state, link, frameworkInfo);
   if (refusal !== null) {
     sendError(link, call, refusal, effects);
     return;

@@ -1,10 +1,16 @@
 /** Applies reloaded ACLs and certificate revocations to the connected frameworks and agents. */
 import { closeLink, disconnectAgent } from '../agents/agents.js';
-import { accessForAgent, agentAccessRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
+import {
+  accessForAgent,
+  agentAccessRefusal,
+  frameworkUserRefusal,
+  isOfJobs,
+  registrationRefusal,
+} from '../authorization.js';
 import type { MasterEffect } from '../events.js';
 import { disconnectFramework } from '../frameworks/frameworks.js';
 import { toAgent, warn } from '../send.js';
-import type { LinkRecord, MasterState } from '../state.js';
+import type { Framework, LinkRecord, MasterState } from '../state.js';
 import { type CallOf, DONE, type OperatorHandler } from './handler.js';
 
 export const UPDATE_ACCESS: OperatorHandler<CallOf<'UPDATE_ACCESS'>> = {
@@ -21,6 +27,10 @@ export const UPDATE_ACCESS: OperatorHandler<CallOf<'UPDATE_ACCESS'>> = {
   },
 };
 
+function frameworkRefusal(state: MasterState, link: LinkRecord, { info }: Framework): string | null {
+  return (frameworkUserRefusal(state, link, info) ?? registrationRefusal(state, info))?.message ?? null;
+}
+
 /**
  * Disconnects a framework or agent that the new ACLs forbid; it learns the reason when it reconnects. Job controllers
  * are exempt, since they authorize each job themselves.
@@ -31,7 +41,7 @@ function closeIfForbidden(state: MasterState, link: LinkRecord, effects: MasterE
   const reason =
     owner.type === 'agent'
       ? agentAccessRefusal(state, link, owner.agent.info, 'reregister')
-      : (registrationRefusal(state, owner.framework.info)?.message ?? null);
+      : frameworkRefusal(state, link, owner.framework);
   if (reason === null) return;
 
   warn(effects, 'closing a connection that the new ACLs forbid', { remote: link.remote, reason });

@@ -1,9 +1,10 @@
 /**
  * Decides what a principal may see, like Mesos' `ObjectApprovers` in read-only endpoints and event streams. Access to a
  * framework, task or executor depends on its Unix user. Access to reserved resources depends on their role. The
- * master's flags are either all visible or all hidden. Without ACLs, `Visibility` is null and all checks are skipped.
+ * master's flags are either all visible or all hidden. For a subject that may do everything, `Visibility` is null and
+ * all checks are skipped.
  */
-import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
+import { type Authorizer, isUnrestricted, type Subject } from '../../../authorizer/authorizer.js';
 import { mayReadJobs, mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
@@ -23,7 +24,7 @@ export interface Approvals {
 export type Visibility = Approvals | null;
 
 export function visibilityOf(authorizer: Authorizer | null, subject: Subject): Visibility {
-  if (authorizer === null) return null;
+  if (authorizer === null || isUnrestricted(authorizer, subject)) return null;
   const { approves } = authorizer;
   return {
     frameworkInfo: (info) => mayViewFramework(authorizer, subject, info),

@@ -1,4 +1,5 @@
 /** `GET /history/tasks` and `GET /history/usage` (docs/run/history.md). */
+import { isUnrestricted } from '../../../authorizer/authorizer.js';
 import { closestName } from '../../../base/closest-name.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { PRICES } from '../../../platform/settings/prices.js';
@@ -120,7 +121,8 @@ const sumUsage: Respond = async (history, query, read, isWanted) => {
 
 /** As in the lists of tasks. Each job of the master counts as a framework with the user of its tasks. */
 function isVisible({ authorizer }: Access, subject: string | null, owner: Owner): boolean {
-  if (authorizer === null || mayReadJobs(authorizer, subject, owner, owner.role)) return true;
+  if (authorizer === null || isUnrestricted(authorizer, subject)) return true;
+  if (mayReadJobs(authorizer, subject, owner, owner.role)) return true;
   const { runsJobs = false, principal, user, frameworkUser } = owner;
   const framework = { runsJobs, user: runsJobs ? user : frameworkUser, principal };
   const actions = [

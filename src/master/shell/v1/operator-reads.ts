@@ -2,6 +2,7 @@
  * The reads of the operator API. Large responses are generated in chunks. Roles that the principal may not view are
  * omitted.
  */
+import { isUnrestricted } from '../../../authorizer/authorizer.js';
 import type { SharedReads } from '../../../platform/http/shared-reads.js';
 import type { VirtualFiles } from '../../../platform/http/virtual-files.js';
 import type { OperatorResponseBody, OperatorResponseType } from '../../../protocol/messages/operator.js';
@@ -142,9 +143,9 @@ export function largeReadOf(
   return { type: type as OperatorResponseType, messages };
 }
 
-/** Clients with the same viewer may share a response. Without ACLs all see the same. */
+/** Clients with the same viewer may share a response. All that may do everything see the same. */
 export function viewerOf({ authorizer }: Access, principal: string | null): string | null {
-  return authorizer === null ? null : principal;
+  return authorizer === null || isUnrestricted(authorizer, principal) ? null : principal;
 }
 
 /** A large read in v1 JSON. */

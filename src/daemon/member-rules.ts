@@ -1,0 +1,51 @@
+/** The rules that a master enforces: those of its ACL file, or else those of members (authorizer/members.ts). */
+import { type Acls, aclsOfMembers } from '../authorizer/acls.js';
+import type { Members } from '../authorizer/members.js';
+import { MeteError } from '../base/errors.js';
+import { rejectValue } from '../platform/settings/setting.js';
+import type { MasterConfiguration } from './settings/master-settings.js';
+
+type RuleSettings = Pick<MasterConfiguration, 'acls' | 'insecure' | 'operators' | 'readers'>;
+
+const NOBODY: Members = { operators: [], readers: [] };
+
+/** `admitted`: members besides those of the flags. Undefined: everything is allowed. */
+export function aclsOf(config: RuleSettings, admitted: Members = NOBODY): Acls | undefined {
+  const { acls, insecure, operators = [], readers = [] } = config;
+  if (acls !== undefined || (insecure && operators.length + readers.length === 0)) return acls;
+
+  return aclsOfMembers({
+    operators: [...new Set([...operators, ...admitted.operators])],
+    readers: [...new Set([...readers, ...admitted.readers])],
+  });
+}
+
+/**
+ * Throws MeteError INVALID_ARGUMENT if the flags for members cannot apply, or if all principals would silently become
+ * users. `hasOwnAuthority`: clients can authenticate with certificates that the master has not issued.
+ */
+export function checkMembers(
+  config: RuleSettings & Pick<MasterConfiguration, 'credentials'>,
+  hasOwnAuthority: boolean,
+  warn: (text: string) => void,
+): void {
+  const { acls, insecure, credentials, operators = [], readers = [] } = config;
+  if (acls !== undefined) {
+    if (readers.length > 0) {
+      rejectValue('--readers', readers.join(), 'it does not apply with --acls', 'give them rules in the ACL file');
+    }
+    // `mete certs` writes this setting, so it must not keep a master from starting once ACLs are added.
+    if (operators.length > 0) warn('ignoring --operators: with --acls, only the ACL file names operators');
+    return;
+  }
+
+  if (insecure || operators.length > 0 || (credentials === undefined && !hasOwnAuthority)) return;
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: '--operators',
+    value: undefined,
+    reason: 'the master authenticates principals, but has neither operators nor ACLs',
+    hint:
+      'name those that may do everything, and agents with passwords, as in --operators admin,ops; all others then ' +
+      'have only their own work. With --insecure, every principal may do everything',
+  });
+}
