@@ -218,16 +218,32 @@ export function directBlockerOf(state: ControllerState, job: Job): string | null
   return null;
 }
 
-/** The same for a job and for the predecessors that wait themselves. */
+/**
+ * The same for a job and for the predecessors that wait themselves, depth first. The results are kept until the next
+ * event, so a list of all jobs walks a chain only once.
+ */
 export function blockerOf(state: ControllerState, job: Job): string | null {
-  const waiting = new Set([job]);
-  for (const each of waiting) {
-    const blocker = directBlockerOf(state, each);
-    if (blocker !== null) return blocker;
+  const known = (state.blockers ??= new Map<Job, string | null>());
+  const path: Job[] = [];
+  const unvisited = [{ each: job, depth: 0 }];
 
-    for (const name of predecessorsOf(latestSpecOf(each))) {
+  while (unvisited.length > 0) {
+    const { each, depth } = unvisited.pop()!;
+    path.splice(depth, Infinity, each);
+    const earlier = known.get(each);
+    if (earlier === null) continue;
+
+    const blocker = earlier ?? directBlockerOf(state, each);
+    if (blocker !== null) {
+      for (const follower of path) known.set(follower, blocker);
+      return blocker;
+    }
+
+    known.set(each, null);
+    for (const name of predecessorsOf(latestSpecOf(each)).reverse()) {
       const other = state.jobs.get(name);
-      if (other?.isHeld === true && ownValue(each.stored.inputs, name) === undefined) waiting.add(other);
+      const isAwaited = other?.isHeld === true && ownValue(each.stored.inputs, name) === undefined;
+      if (isAwaited) unvisited.push({ each: other, depth: depth + 1 });
     }
   }
   return null;

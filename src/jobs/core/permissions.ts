@@ -10,6 +10,14 @@ import { call } from '../../framework/driver/core/calls.js';
 import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
 import type { ControllerEffects } from './events.js';
 import { type ControllerState, isOver, isStartable, type Job, roleOf } from './state.js';
+import { TIMERS } from './timers.js';
+
+/**
+ * Every update of a framework is sent to its agents. So it stays in this many roles without jobs, which may soon have
+ * one again, and leaves more of them together, after a delay.
+ */
+const SPARE_ROLES = 8;
+const ROLE_CHECK_MS = 2000;
 
 /** Asks the master's policy about these jobs again. */
 export function checkPermissions(state: ControllerState, jobs: Iterable<Job>): void {
@@ -42,24 +50,51 @@ const joinedBy = cached((info: FrameworkInfo) => ({
 }));
 
 /**
- * Adds the roles and users of these jobs to the framework. It leaves no role, since every update of a framework is sent
- * to its agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
- * again with the roles in use.
+ * Adds the roles and users of these jobs to the framework. If reloaded ACLs forbid a former role, the master rejects
+ * the update, and the controller subscribes again with the roles in use.
  */
 export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { driver, user } = state;
-  const { frameworkInfo: before, frameworkId: id } = driver;
-  const joined = joinedBy(before);
+  const joined = joinedBy(driver.frameworkInfo);
   const newRoles = rolesInUse(jobs).filter((role) => !joined.roles.has(role));
   const newUsers = usersOf(jobs, user).filter((name) => !joined.users.has(name));
   if (newRoles.length + newUsers.length === 0) return;
 
   const roles = [...joined.roles, ...newRoles];
   const labels = labelsOfUsers(new Set([...joined.users, ...newUsers]));
-  const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles, labels };
-  call(driver, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
+  updateFramework(state, { roles, labels }, effects);
+  awaitRoleCheck(state, effects);
 
   // A role without a stated demand would be offered all that is free.
   const demand = Object.fromEntries(newRoles.map((role) => [role, []]));
   if (newRoles.length > 0) call(driver, { type: 'REVIVE', demand }, effects);
+}
+
+/** Call it when a role may have lost its last job: a job was removed, or has another role now. */
+export function awaitRoleCheck(state: ControllerState, effects: ControllerEffects): void {
+  if (state.isRoleCheckDue === true || joinedBy(state.driver.frameworkInfo).roles.size <= SPARE_ROLES) return;
+
+  state.isRoleCheckDue = true;
+  effects.push({ type: 'SetTimer', timer: TIMERS.roles, atMs: state.nowMs + ROLE_CHECK_MS });
+}
+
+/** Leaves the roles without jobs. A job keeps a former role until its requests there are withdrawn. */
+export function leaveRoles(state: ControllerState, effects: ControllerEffects): void {
+  state.isRoleCheckDue = false;
+  const used = new Set([...state.jobs.values()].map(roleOf));
+  for (const { placement } of state.changedDemand) for (const { role } of placement.stated) used.add(role);
+
+  const joined = rolesOf(state.driver.frameworkInfo);
+  const roles = joined.filter((role) => used.has(role));
+  if (joined.length - roles.length > SPARE_ROLES) updateFramework(state, { roles }, effects);
+}
+
+function updateFramework(
+  { driver }: ControllerState,
+  fields: Partial<FrameworkInfo>,
+  effects: ControllerEffects,
+): void {
+  const { frameworkInfo: before, frameworkId: id } = driver;
+  const frameworkInfo = { ...before, ...(id === null ? {} : { id }), ...fields };
+  call(driver, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
 }

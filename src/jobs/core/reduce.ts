@@ -23,7 +23,7 @@ import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { expireLostRun } from './lost-runs.js';
 import { deliver, post, webhookPosted } from './notify.js';
-import { checkPermissions, joinRoles } from './permissions.js';
+import { awaitRoleCheck, checkPermissions, joinRoles, leaveRoles } from './permissions.js';
 import { isBatch, isLost } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
@@ -88,6 +88,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     joinRoles(state, state.amended, effects);
     state.amended.clear();
   }
+  state.blockers = undefined;
   subscribeIfNeeded(state, effects);
   if (event.type === 'TimerFired' && event.timer === TIMERS.flush) flush(state, effects);
   else awaitFlush(state, effects);
@@ -106,6 +107,7 @@ function awaitFlush(state: ControllerState, effects: ControllerEffects): void {
 
 function flush(state: ControllerState, effects: ControllerEffects): void {
   state.isFlushDue = false;
+  if (state.removedJobs.size > 0) awaitRoleCheck(state, effects);
   storeChanges(state, effects);
   stateDemand(state, effects);
   awaitFlush(state, effects);
@@ -209,6 +211,9 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
       break;
     case TIMERS.offers:
       matchOffers(state, usableOffers(state, [], effects), effects);
+      break;
+    case TIMERS.roles:
+      leaveRoles(state, effects);
       break;
     case TIMERS.subscribe:
       subscribeAgain(state, state.driver.frameworkId);

@@ -228,6 +228,8 @@ export interface ControllerState {
   readonly deletedJobs: DeletedJob[];
   /** The jobs that name a job in `after` or `afterInstances`, by its name. */
   readonly followers: Map<string, Set<Job>>;
+  /** The results of `blockerOf` since the last event. */
+  blockers?: Map<Job, string | null> | undefined;
   /** Instances of jobs with followers that have started or ended in this event. */
   readonly progressed: Set<Instance>;
   /** Followers whose conditions may have become met, or impossible, in this event (followers.ts). */
@@ -275,6 +277,8 @@ export interface ControllerState {
   readonly amended: Set<Job>;
   /** The timer is set that writes the changes, and states the demand. */
   isFlushDue: boolean;
+  /** The timer is set that leaves the roles without jobs. */
+  isRoleCheckDue?: boolean;
   /** Changes that are not in a write yet. */
   readonly changedJobs: Set<Job>;
   readonly removedJobs: Set<string>;

@@ -5,6 +5,7 @@ export const TIMERS = {
   delayed: 'jobs/delayed',
   updates: 'jobs/updates',
   offers: 'jobs/offers',
+  roles: 'jobs/roles',
   subscribe: 'jobs/subscribe',
 } as const;
 

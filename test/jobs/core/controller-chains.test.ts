@@ -200,3 +200,21 @@ test('a job that is stopped after it has succeeded has still succeeded', () => {
   on.advance(5000);
   assert.deepEqual(on.started(), ['a', 'next']);
 });
+
+test('each job of a long chain names the failure that blocks it, until that job is retried', () => {
+  const on = new ControlledCluster(1);
+  const names = Array.from({ length: 200 }, (_, i) => `step${i}`);
+  const after = (i: number) => ({ slow: 'succeeded', [names[i - 1] ?? 'first']: 'succeeded' }) as const;
+  const chain = names.map((name, i) => step(name, { after: after(i) }));
+  const slow = step('slow', { after: { gate: 'succeeded' } });
+  on.applyAll([step('first', FAILS), step('gate', { hold: true }), slow, ...chain]);
+  const failures = () => new Set(['step100', ...names].map((name) => on.job(name).change_failure));
+  assert.deepEqual(failures(), new Set([null]));
+
+  on.advance(5000);
+  assert.deepEqual(failures(), new Set(['job first has failed']));
+  assert.equal(on.job('slow').change_failure, null);
+
+  on.applyAll([step('first', { labels: ends('finish', 60_000) })]);
+  assert.deepEqual(failures(), new Set([null]));
+});

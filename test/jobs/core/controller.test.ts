@@ -303,3 +303,24 @@ test('fields that contradict each other or leave the sandbox are rejected with a
   ] as const)
     refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', ...fields }), wanted);
 });
+
+test('the framework leaves the roles of deleted jobs, and joins one again for a new job', () => {
+  const on = new ControlledCluster(1);
+  const roles = () => [...on.cluster.masters.leading.state.frameworks.values()].flatMap((one) => [...one.roles]);
+  const names = Array.from({ length: 12 }, (_, i) => `pr-${i}`);
+  const branch = (name: string) => ({ name, role: `ci/${name}`, command: 'x', labels: ends('finish', 500) });
+  on.create({ role: 'prod' });
+  on.applyAll(names.map(branch));
+  on.advance(10_000);
+  const tasks = on.tasks();
+  assert.equal(roles().length, 13);
+
+  for (const name of names) assert.equal(on.call({ type: 'REMOVE', name }).status, 200);
+  on.advance(5000);
+  assert.deepEqual(roles(), ['prod']);
+  assert.deepEqual(on.tasks(), tasks);
+
+  on.apply(branch('pr-0'));
+  on.advance(5000);
+  assert.equal(on.job('pr-0').succeeded, 1);
+});
