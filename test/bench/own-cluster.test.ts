@@ -13,8 +13,8 @@ import { createEngineFactory } from '../../src/allocator/native/create-engine.js
 import { parseResources } from '../../src/resources/parse-text.js';
 import { recordOf, textOf } from './fixtures.js';
 
-/** Runs all available engines in this process; returns the table, and the number of offers of each step. */
-async function bench(...args: string[]): Promise<{ text: string; offers: string[] }> {
+/** Runs all available engines in this process; returns the table, the offers of each idle step, and the tasks in use. */
+async function bench(...args: string[]): Promise<{ text: string; offers: string[]; tasks: number }> {
   const request = readOptions([...args, '--quick', '--repeats', '1'], []);
   assert.ok('options' in request, JSON.stringify(request));
   const { options } = request;
@@ -30,7 +30,9 @@ async function bench(...args: string[]): Promise<{ text: string; offers: string[
   );
   const record = { ...recordOf([]), ...found, cluster: options.cluster };
   assert.deepEqual([found.failures, recordFaults(record)], [[], []]);
-  return { text: textOf(problem, record), offers: outcome.results.map(({ label }) => label) };
+  const idle = outcome.results.slice(0, -1);
+  const tasks = parseInt(outcome.results.at(-1)!.value);
+  return { text: textOf(problem, record), offers: idle.map(({ label }) => label), tasks };
 }
 
 test('the engines are compared on groups of agents, with roles, quotas and weights', async () => {
@@ -42,6 +44,16 @@ test('the engines are compared on groups of agents, with roles, quotas and weigh
   for (const line of text.split('\n').filter((one) => !one.startsWith('not run'))) assert.ok(line.length <= 80, line);
 });
 
+test('the answer is about the cluster in use, whose tasks fit agents of any size', async () => {
+  for (const agents of ['20*cpus:0.5;mem:256', '20*cpus:256;mem:4000000;disk:1000']) {
+    const { text, tasks } = await bench('--agents', agents, '--frameworks', '20');
+    assert.ok(tasks > 5 * 20 && tasks < 20 * 20, `${tasks} tasks on ${agents}`);
+
+    const [, time] = /^ {2}round in use +([\d.]+ \S+)/m.exec(text)!;
+    assert.match(text.replaceAll('\n', ' '), new RegExp(`your cluster in use[^:]*[:,] a round of offers [^B]*${time}`));
+  }
+});
+
 test('a sweep has a table for each size and sorter, and a module runs only in TypeScript', async () => {
   const agents = ['--agents', '2*cpus:16;mem:65536', '--agents', '1*cpus:8;mem:1000', '--size', 'agents=1,50'];
   const { text, offers } = await bench(...agents, '--role-sorter', 'hdrf,docs/examples/sorters/asset.mjs');
@@ -50,7 +62,7 @@ test('a sweep has a table for each size and sorter, and a module runs only in Ty
     parts.join(' '),
   );
   assert.deepEqual(titles, ['1 hdrf', '1 asset.mjs', '50 hdrf', '50 asset.mjs']);
-  assert.match(text, /asset\.mjs\nstep +TypeScript\n[^]*\n {2}round +\d/);
+  assert.match(text, /asset\.mjs\nstep +TypeScript +spread\n[^]*\n {2}round +\d/);
   assert.match(
     text.replaceAll('\n', ' '),
     /Summary: With TypeScript .*\(50 agents.* roleSorter hdrf, and .*asset\.mjs/,
@@ -66,12 +78,18 @@ test('a snapshot in which everything is offered is measured with its resources r
   allocator.addAgents({ ids: ['x', 'y', 'z'], total: parseResources('cpus:4;mem:1024') });
   allocator.run(0);
   allocator.suppressOffers('a');
+  allocator.setDemand(
+    'b',
+    'web',
+    [1, 2].map((cpus) => ({ resources: { cpus }, count: 1 })),
+  );
   const file = join(folder, 'snapshot.json');
   writeFileSync(file, JSON.stringify(allocator.snapshot()));
 
-  const { text, offers } = await bench('--snapshot', file);
+  const { text, offers, tasks } = await bench('--snapshot', file);
+  assert.ok(tasks > 0);
   assert.match(text, /^3 agents, 4 frameworks, 1 roles\n/m);
-  assert.deepEqual(offers, ['first cycle, of 0', 'idle cycle, of 0', 'everything, of 3', 'rounds, of 3']);
+  assert.deepEqual(offers, ['first cycle, of 0', 'idle cycle, of 0', 'everything, of 4', 'rounds, of 3']);
 
   writeFileSync(file, '{}');
   assert.match(JSON.stringify(readOptions(['--snapshot', file], [])), /wrong.*INVALID_SNAPSHOT/);

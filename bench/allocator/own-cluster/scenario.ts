@@ -6,12 +6,16 @@ import { loadSorters, type Sorters, type SorterTexts } from '../../../src/daemon
 import { limitsFromRecord } from '../../../src/resources/limits.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../../src/resources/quantities.js';
+import { playRounds, totalMs, WARM_UP_ROUNDS } from '../../../src/sim/in-use/play.js';
+import { workloadOn } from '../../../src/sim/in-use/workload.js';
 import { IDLE_SORTER_WARNINGS, idleSortersAmong } from '../../../src/sim/workloads/idle-sorters.js';
 import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
 import { reportRows } from '../../harness/batches.js';
 import { agentId, createEach, frameworkId, INTERVAL_MS, MULTI_ROLE } from '../../harness/cluster.js';
 import { engineFactory } from '../../harness/contenders.js';
+import { IN_USE_MAIN_STEPS } from '../../harness/in-use.js';
 import { type Benchmark, type Case, type ContenderName, ms, problem, type Problem } from '../../harness/problem.js';
+import { durationMsOf, type Run } from '../../harness/run.js';
 import {
   type ClusterCounts,
   type ClusterInput,
@@ -22,6 +26,12 @@ import {
 import { scaledGroups } from './sweep.js';
 
 const ROUNDS = 3;
+const ROUNDS_PER_SAMPLE = 3;
+
+/** V8 has compiled the code after so many offers. A small cluster needs more rounds for them, up to a limit. */
+const WARM_UP_OFFERS = 40_000;
+const MOST_WARM_UP_ROUNDS = 2000;
+
 const CAPABILITIES = [...MULTI_ROLE, 'GPU_RESOURCES', 'RESERVATION_REFINEMENT'];
 
 /** Frameworks go to the roles in turn. */
@@ -67,6 +77,26 @@ function releaseAll(allocator: HierarchicalAllocator): void {
   allocator.counters();
 }
 
+/** Frameworks take any offer, so the demand that a snapshot states is dropped. */
+function timeWithTasks(run: Run, allocator: HierarchicalAllocator): void {
+  const { agents, frameworks } = allocator.list();
+  releaseAll(allocator);
+  for (const id of frameworks) for (const role of allocator.framework(id).roles) allocator.setDemand(id, role, null);
+
+  const workload = workloadOn(agents.map((id) => allocator.agent(id).total));
+  const warmUps = Math.max(WARM_UP_ROUNDS, Math.min(MOST_WARM_UP_ROUNDS, Math.ceil(WARM_UP_OFFERS / agents.length)));
+  const result = playRounds(allocator, workload, durationMsOf, 'objects', warmUps);
+  allocator.close();
+
+  const times = result.measuredRounds.map(totalMs);
+  while (times.length > 0) {
+    run.addSample('round in use', times.splice(0, ROUNDS_PER_SAMPLE).reduce((a, b) => a + b) / ROUNDS_PER_SAMPLE);
+  }
+  run.addSample('longest cycle', result.longestCycleMs);
+  run.report('offers in use', `${result.runningTasks} tasks run, digest ${result.digest}`);
+  if (result.runningTasks === 0) run.warnings.push('no task fits into the offers, so the cluster stays idle');
+}
+
 function sorterWarnings(allocator: HierarchicalAllocator, sorters: Sorters): string[] {
   if (Object.keys(sorters).length === 0) return [];
 
@@ -107,6 +137,7 @@ function on(contender: ContenderName): Benchmark<ClusterCounts> {
     run.reportCounters(allocator.counters());
     for (const text of sorterWarnings(allocator, sorters)) if (!run.warnings.includes(text)) run.warnings.push(text);
     allocator.close();
+    run.lastSteps = () => timeWithTasks(run, create());
   };
 }
 
@@ -114,21 +145,24 @@ const OWN_CLUSTER = problem<ClusterCounts>({
   name: 'own-cluster',
   title: 'Your cluster: the C++ engine against the TypeScript engine',
   shape:
-    'The allocator of the described cluster, or of a snapshot. A round declines all offers for 5 s and runs a cycle.',
+    'The allocator of the described cluster, or of a snapshot: with the tasks of cluster-in-use, scaled to its ' +
+    'agents, and without tasks.',
   parameters: { agents: 'agents of the cluster', frameworks: 'frameworks', roles: 'roles' },
   metrics: {
-    'set up': ms('add roles, frameworks and agents, or restore the snapshot'),
+    'round in use': { ...ms('a cycle, the answers to its offers and the ends of tasks'), group: 'in use' },
+    'longest cycle': ms('the longest cycle of 30 such rounds'),
+    'set up': { ...ms('add roles, frameworks and agents, or restore the snapshot'), group: 'without tasks' },
     'first cycle': ms('a cycle in that state'),
     'idle cycle': ms('a cycle after no change'),
     'offer everything': ms('a cycle after all resources were released and all frameworks have revived'),
     round: ms('decline all offers and run a cycle'),
   },
-  mainSteps: { round: 'a round of offers' },
-  setting: 'on your cluster',
+  mainSteps: IN_USE_MAIN_STEPS,
+  setting: 'on your cluster in use',
   scales: { tiny: [], quick: [], default: [] },
   phaseNotes: [
-    'Offer everything: a cycle after all resources were released. A round declines',
-    'all offers for 5 s and runs a cycle.',
+    'In use, tasks of 500 sizes start and end. Offer everything: a cycle after all',
+    'resources were released. A round without tasks declines all offers for 5 s.',
   ],
   contenders: { native: on('native'), typescript: on('typescript') },
 });

@@ -32,6 +32,7 @@ const LAST_FILLING_ROUND = 20;
 const LONGEST_TASK_ROUNDS = 80;
 const FIRST_PORT = 31_000;
 const PORTS = 1001;
+const ALL_PORTS = `ports:[${FIRST_PORT}-${FIRST_PORT + PORTS - 1}]`;
 
 export const NO_PORT = -1;
 
@@ -60,6 +61,28 @@ export function tenthOf({ agents, frameworks }: Pick<InUseOptions, 'agents' | 'f
   return { agents: Math.ceil(agents / 10), frameworks: Math.ceil(frameworks / 10), tasks: 'ports', seed: DEFAULT_SEED };
 }
 
+/** Factors for the amounts of tasks. */
+type TaskScale = Readonly<Record<keyof typeof MEAN_AGENT, number>>;
+
+const MEAN_AGENT = { cpus: 40, mem: 160_000, disk: 500_000 };
+const UNSCALED: TaskScale = { cpus: 1, mem: 1, disk: 1 };
+
+/**
+ * The workload for agents that exist. Its tasks take the same part of a mean agent as in `sizes`. They take only
+ * resources that each agent has.
+ */
+export function workloadOn(totals: readonly Resources[]): InUseWorkload {
+  const scaleOf = (name: keyof TaskScale): number => {
+    if (totals.some((total) => total.get(name) === 0)) return 0;
+    return totals.reduce((sum, total) => sum + total.get(name), 0) / (1000 * MEAN_AGENT[name] * totals.length || 1);
+  };
+  const ports = parseResources(ALL_PORTS);
+  const tasks = totals.every((total) => total.contains(ports)) ? 'ports' : 'sizes';
+  const scale = { cpus: scaleOf('cpus'), mem: scaleOf('mem'), disk: scaleOf('disk') };
+
+  return new InUseWorkload({ agents: 0, frameworks: 0, tasks, seed: DEFAULT_SEED }, scale);
+}
+
 export class InUseWorkload {
   runningTasks = 0;
   private randomState: number;
@@ -68,11 +91,14 @@ export class InUseWorkload {
   /** The running tasks, by the round in which they end. */
   private readonly ends: Task[][] = [];
 
-  constructor(private readonly options: InUseOptions) {
+  constructor(
+    private readonly options: InUseOptions,
+    scale = UNSCALED,
+  ) {
     this.randomState = options.seed;
     this.isMixed = options.tasks === 'sizes' || options.tasks === 'ports';
     this.sizes = this.isMixed
-      ? Array.from({ length: 500 }, () => this.randomSize())
+      ? Array.from({ length: 500 }, () => this.randomSize(scale))
       : [parseResources('cpus:2;mem:4096;disk:2500')];
   }
 
@@ -85,10 +111,9 @@ export class InUseWorkload {
 
   /** Each has its own `Resources`, as if decoded from its own message. */
   *agents(): Generator<AgentOptions> {
-    const ports = `ports:[${FIRST_PORT}-${FIRST_PORT + PORTS - 1}]`;
     for (let i = 0; i < this.options.agents; i++) {
       const size = this.isMixed ? 1 + (i % 4) : 3;
-      yield { id: `a${i}`, total: parseResources(`cpus:${16 * size};mem:${64_000 * size};disk:500000;${ports}`) };
+      yield { id: `a${i}`, total: parseResources(`cpus:${16 * size};mem:${64_000 * size};disk:500000;${ALL_PORTS}`) };
     }
   }
 
@@ -99,7 +124,7 @@ export class InUseWorkload {
 
     const size = this.sizes[this.below(this.sizes.length)]!;
     const port = tasks === 'ports' ? FIRST_PORT + this.below(PORTS) : NO_PORT;
-    if (!offers.contains(row, size, port)) return null;
+    if (size.isEmpty || !offers.contains(row, size, port)) return null;
 
     const task = {
       frameworkId: offers.frameworkId(row),
@@ -120,11 +145,11 @@ export class InUseWorkload {
     return ended;
   }
 
-  private randomSize(): Resources {
+  private randomSize(scale: TaskScale): Resources {
     const cpus = (1 + this.below(40)) / 10;
     const mem = 128 * (1 + this.below(64));
     const disk = 100 * (1 + this.below(50));
-    return parseResources(`cpus:${cpus};mem:${mem};disk:${disk}`);
+    return Resources.fromScalars({ cpus: cpus * scale.cpus, mem: mem * scale.mem, disk: disk * scale.disk });
   }
 
   /** An integer from 0 to n - 1, from a linear congruential generator. Its lowest bits are not random. */
