@@ -73,6 +73,7 @@ void RoleTable::setRole(int role, int roleNode, int frameworkRoot, int parentRol
   r.parentRole = parentRole;
   r.topRole = parentRole < 0 ? role : roles[parentRole].topRole;
   r.treeSalt = treeSalt;
+  areClientsChanged = true;
 }
 
 void RoleTable::dropQuota(int role) {
@@ -108,6 +109,7 @@ void RoleTable::setClient(int client, int node, int role, int lacks, int can, in
   c.can = static_cast<uint8_t>(can);
   c.minimum = minimum;
   c.constraint = constraint;
+  areClientsChanged = true;
 }
 
 void RoleTable::setRoom(int client, int room) {
@@ -120,6 +122,7 @@ void RoleTable::removeClient(int client) {
   clients[client].overdraft = 0;
   bindClient(client, -1);
   clients[client].known = false;
+  areClientsChanged = true;
 }
 
 bool RoleTable::reachesMinimum(int minimum, const double* sums) const {

@@ -77,6 +77,8 @@ class RoleTable {
   /** Top-level roles for which `relax` was called since `forgetRelaxed`. */
   std::vector<int32_t> relaxed;
   std::vector<Client> clients;
+  /** Set when the clients below a node, or their constraints, may have changed. `EligibleNodes` clears it. */
+  bool areClientsChanged = false;
   /** Number of clients with a limit on grants. */
   int boundedCount = 0;
   std::vector<Minimum> minimums;

@@ -31,7 +31,8 @@ Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters&
       tables_(tables),
       options_(options),
       counters_(counters),
-      offering_(tables.roles, tables.agents, tables.headroom, tables.values) {}
+      offering_(tables.roles, tables.agents, tables.headroom, tables.values),
+      eligible_(tables.forest, tables.roles, tables.agents, tables.excluded) {}
 
 bool Visit::beginStage(double run, int stage, uint32_t salt) {
   run_ = run;
@@ -39,7 +40,22 @@ bool Visit::beginStage(double run, int stage, uint32_t salt) {
   salt_ = salt;
   hasGranted_ = false;
   contention.beginStage(stage, salt);
+  if (options_.incremental) eligible_.refresh();
   return stage == 2 || findUnmetNodes();
+}
+
+bool Visit::isRuledOut(int node) {
+  if (eligible_.has(node)) return false;
+
+  // Its clients may take the same resources on another agent, so the resources must not count as spent.
+  isAnyRoleWalked_ = true;
+  return true;
+}
+
+/** The position of the next ready client after one that is ruled out. */
+size_t Visit::skipClient(int root, std::span<const int32_t> order, size_t at) {
+  counters_.clientChecks++;
+  return tables_.ready.next(root, order, at + 1);
 }
 
 /** Marks the nodes of the waiting roles that have an unmet guarantee. Returns whether there is such a role. */
@@ -84,6 +100,7 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
 
   const uint64_t heldBack = headroom.heldBack;
   if (!isInVain(isClosed)) {
+    eligible_.select(agent);
     if (contention.waiting.size() > 1 && contention.mustDivide(agent)) divide();
 
     isAnyRoleWalked_ = false;
@@ -197,7 +214,7 @@ METE_NOINLINE void Visit::shuffleRoles() {
   const uint32_t ordinal = tables_.agents.agents[agent_].ordinal;
   Shuffle& shuffle = shuffles_.start(tables_.forest, 0, drawSalt(salt_, ordinal, 0));
   for (int node = shuffle.next(); node >= 0 && anythingLeft_; node = shuffle.next()) {
-    if (!tables_.ready.maySkip(node)) visitRole(tables_.roles.roleAt(node));
+    if (!tables_.ready.maySkip(node) && !isRuledOut(node)) visitRole(tables_.roles.roleAt(node));
   }
 }
 
@@ -207,7 +224,7 @@ void Visit::walkRoles(int parent) {
   const std::span<const int32_t> children = tables_.forest.children(parent);
   for (size_t i = ready.next(parent, children, 0); i < children.size(); i = ready.next(parent, children, i + 1)) {
     const int node = children[i];
-    if (stage_ == 1 && unmetNodes_[node] == 0) continue;
+    if ((stage_ == 1 && unmetNodes_[node] == 0) || isRuledOut(node)) continue;
     if (forest.state(node) == NodeState::ACTIVE) {
       visitRole(tables_.roles.roleAt(node));
     } else {
@@ -255,6 +272,11 @@ void Visit::walkClientsForWhole(int role) {
   if (children.size() > CACHED_CLIENTS) prefetchClient(children[CLIENTS_AHEAD]);
 
   for (size_t i = 0; i < children.size();) {
+    if (!eligible_.has(children[i])) {
+      i = skipClient(root, children, i);
+      continue;
+    }
+
     const int client = roles.clientAt(children[i]);
     const bool isReady = client >= 0 && ready.has(client);
     if (takesWhole(client)) return;
@@ -350,6 +372,11 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
   ReadyClients& ready = tables_.ready;
   const std::span<const int32_t> children = forest.children(root);
   for (size_t i = 0; i < children.size();) {
+    if (!eligible_.has(children[i])) {
+      i = skipClient(root, children, i);
+      continue;
+    }
+
     const int client = roles.clientAt(children[i]);
     const bool isReady = client >= 0 && ready.has(client);
     if (!offerTo(role, client)) return;
@@ -470,6 +497,7 @@ METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
     if (role.roleNode >= 0 && !tables_.roles.isUnmet(c.role)) unmetNodes_[role.roleNode] = 0;
   }
   anythingLeft_ = isWorthOffering();
+  if (anythingLeft_) eligible_.readRest(agent_);
 }
 
 /** Enters the shaped offer in the list of grants and in the ledger. */

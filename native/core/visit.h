@@ -14,6 +14,7 @@
 #include "core/contention.h"
 #include "core/demand.h"
 #include "core/division.h"
+#include "core/eligible_nodes.h"
 #include "core/grants.h"
 #include "core/holdings.h"
 #include "core/ledger.h"
@@ -135,6 +136,8 @@ class Visit {
 
  private:
   bool findUnmetNodes();
+  bool isRuledOut(int node);
+  size_t skipClient(int root, std::span<const int32_t> order, size_t at);
   bool isInVain(bool isClosed);
   bool wouldFreshTake();
   void walk();
@@ -197,6 +200,7 @@ class Visit {
   std::vector<int64_t> coverVerdicts_;
   std::vector<int64_t> minimumVerdicts_;
   Offering offering_;
+  EligibleNodes eligible_;
   CutMode cutMode_ = CutMode::ALL;
   Shuffles shuffles_;
 };

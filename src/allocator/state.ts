@@ -175,18 +175,19 @@ export interface MinimumTable {
 export interface ConstraintTable {
   readonly ids: Ids;
   readonly masks: (((agent: AgentRecord) => boolean) | undefined)[];
-  /** The mask of each client's offer constraints, with the JSON of the constraints from which it was built. */
-  readonly numbers: Map<Client, { readonly number: number; readonly source: string }>;
-  /** The masks of requests, by a key of their constraints. Requests with equal constraints share a mask. */
-  readonly shared: Map<string, { readonly number: number; readonly users: Set<RequestRecord> }>;
-  /** For each request, the key of its mask in `shared`. */
-  readonly keys: Map<RequestRecord, string>;
-  /** The keys of masks in `shared` without a request, oldest first. */
+  /** The masks, by a key of their constraints. */
+  readonly shared: Map<string, { readonly number: number; readonly users: Set<MaskUser> }>;
+  /** For each user, the key of its mask in `shared`. */
+  readonly keys: Map<MaskUser, string>;
+  /** The keys of masks in `shared` without a user, oldest first. */
   readonly unused: Set<string>;
 }
 
+/** A client with offer constraints, or a request with constraints. */
+export type MaskUser = Client | RequestRecord;
+
 export function noConstraints(): ConstraintTable {
-  return { ids: new Ids(), masks: [], numbers: new Map(), shared: new Map(), keys: new Map(), unused: new Set() };
+  return { ids: new Ids(), masks: [], shared: new Map(), keys: new Map(), unused: new Set() };
 }
 
 function checkSorter(field: string, value: string | CustomSorter, known: readonly string[]): void {

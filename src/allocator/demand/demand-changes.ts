@@ -1,5 +1,5 @@
 /** Changes a client's demand: replaces it, or corrects its wanted tasks. */
-import { releaseRequestMask } from '../filters/exclusion-masks.js';
+import { releaseMask } from '../filters/exclusion-masks.js';
 import { sendDemand, setDeclined } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, RequestRecord } from '../model.js';
@@ -21,7 +21,7 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   refreshGang(state, client);
   sendDemand(state, client);
   // Release the old masks only after the new requests have theirs, so that unchanged constraints keep their mask.
-  for (const request of before ?? []) releaseRequestMask(state, request);
+  for (const request of before ?? []) releaseMask(state, request);
   if (demand !== null) state.windows.close(client, state.program);
 }
 

@@ -4,7 +4,7 @@
  * The request records count how many tasks are still wanted. The engine decides on a copy of these counts.
  */
 import { defined } from '../../base/defined.js';
-import { releaseRequestMask, maskOfRequest } from '../filters/exclusion-masks.js';
+import { releaseMask, maskOfRequest } from '../filters/exclusion-masks.js';
 import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
@@ -93,7 +93,7 @@ export function sendAwaiting(state: AllocatorState): void {
 /** Forgets the demand of a removed client: releases its exclusion masks, and stops waiting for new resource names. */
 export function dropDemand(state: AllocatorState, client: Client): void {
   state.awaitingKinds.delete(client);
-  for (const request of client.demand ?? []) releaseRequestMask(state, request);
+  for (const request of client.demand ?? []) releaseMask(state, request);
 }
 
 /** Returns a copy of a request without its internal fields. */

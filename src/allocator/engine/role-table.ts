@@ -48,6 +48,8 @@ export class RoleTable {
   clientOverdraft = new Int32Array(0);
   /** Number of clients with a limit on grants. */
   boundedCount = 0;
+  /** Set when the clients below a node, or their constraints, may have changed. `EligibleNodes` clears it. */
+  areClientsChanged = false;
   private clientOfNode = new Int32Array(0);
   readonly minimums: Minimum[] = [];
 
@@ -134,6 +136,7 @@ export class RoleTable {
   }
 
   setRole(role: number, roleNode: number, frameworkRoot: number, parentRole: number, treeSalt: number): void {
+    this.areClientsChanged = true;
     this.reserveRole(role);
     if (this.known[role] === 0) {
       this.known[role] = 1;
@@ -229,6 +232,7 @@ export class RoleTable {
     this.clientCan[client] = can;
     this.clientMinimum[client] = minimum;
     this.clientConstraint[client] = constraint;
+    this.areClientsChanged = true;
   }
 
   setRoom(client: number, room: number): void {
@@ -246,6 +250,7 @@ export class RoleTable {
   }
 
   removeClient(client: number): void {
+    this.areClientsChanged = true;
     this.setRoom(client, -1);
     this.clientOverdraft[client] = 0;
     this.bindClient(client, -1);

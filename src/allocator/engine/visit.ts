@@ -10,6 +10,7 @@ import { Contention } from './contention.js';
 import { type CutMode, TaskCut } from './demand.js';
 import type { EngineRequest } from './request.js';
 import { Division } from './division.js';
+import { EligibleNodes } from './eligible-nodes.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import { NO_TASKS } from './grants.js';
 import { Offering } from './offering.js';
@@ -45,6 +46,7 @@ export class Visit {
   private readonly coverVerdicts: number[] = [];
   private readonly minimumVerdicts: number[] = [];
   protected readonly offering: Offering;
+  private readonly eligible: EligibleNodes;
   /**
    * For stage 1: marks the leaves of roles whose guarantees may be unmet, and their ancestors. The stage skips all
    * other nodes, because a guarantee that is met stays met during a cycle.
@@ -70,6 +72,7 @@ export class Visit {
   ) {
     this.leastNeeded = new Float64Array(options.kinds);
     this.offering = new Offering(tables);
+    this.eligible = new EligibleNodes(tables);
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
     this.contention = new Contention(tables, options, this);
     this.division = new Division(tables);
@@ -86,7 +89,22 @@ export class Visit {
     this.salt = salt;
     this.hasGranted = false;
     this.contention.beginStage(stage, salt);
+    if (this.options.incremental) this.eligible.refresh();
     return stage === 2 || this.findUnmetNodes();
+  }
+
+  private isRuledOut(node: number): boolean {
+    if (this.eligible.has(node)) return false;
+
+    // Its clients may take the same resources on another agent, so the resources must not count as spent.
+    this.isAnyRoleWalked = true;
+    return true;
+  }
+
+  /** The position of the next ready client after one that is ruled out. */
+  private skipClient(root: number, order: Int32Array, at: number): number {
+    this.counters.clientChecks++;
+    return this.tables.ready.next(root, order, at + 1);
   }
 
   /** Marks the nodes of the waiting roles that have an unmet guarantee. Returns whether there is such a role. */
@@ -141,6 +159,7 @@ export class Visit {
 
     const { heldBack } = headroom;
     if (!this.isInVain(isClosed)) {
+      this.eligible.select(agent);
       if (this.contention.waiting.length > 1 && this.contention.mustDivide(agent)) this.divide();
 
       this.isAnyRoleWalked = false;
@@ -263,7 +282,7 @@ export class Visit {
     const { forest, roles, agents } = this.tables;
     const shuffle = this.shuffles.start(forest, 0, drawSalt(this.salt, agents.ordinal[this.agent]!, 0));
     for (let node = shuffle.next(); node >= 0 && this.anythingLeft; node = shuffle.next()) {
-      if (!this.tables.ready.maySkip(node)) this.visitRole(roles.roleAt(node));
+      if (!this.tables.ready.maySkip(node) && !this.isRuledOut(node)) this.visitRole(roles.roleAt(node));
     }
   }
 
@@ -273,7 +292,7 @@ export class Visit {
     const count = forest.childCount(parent);
     for (let i = ready.next(parent, children, 0); i < count; i = ready.next(parent, children, i + 1)) {
       const node = children[i]!;
-      if (this.stage === 1 && this.unmetNodes[node] === 0) continue;
+      if ((this.stage === 1 && this.unmetNodes[node] === 0) || this.isRuledOut(node)) continue;
       if (forest.state[node] === NodeState.ACTIVE) this.visitRole(roles.roleAt(node));
       else this.walkRoles(node);
       if (!this.anythingLeft) return;
@@ -313,6 +332,11 @@ export class Visit {
     const children = forest.children(root);
     const count = forest.childCount(root);
     for (let i = 0; i < count;) {
+      if (!this.eligible.has(children[i]!)) {
+        i = this.skipClient(root, children, i);
+        continue;
+      }
+
       const client = roles.clientAt(children[i]!);
       const isReady = client >= 0 && ready.has(client);
       if (this.takesWhole(client)) return;
@@ -396,6 +420,11 @@ export class Visit {
     const children = forest.children(root);
     const count = forest.childCount(root);
     for (let i = 0; i < count;) {
+      if (!this.eligible.has(children[i]!)) {
+        i = this.skipClient(root, children, i);
+        continue;
+      }
+
       const client = roles.clientAt(children[i]!);
       const isReady = client >= 0 && ready.has(client);
       if (!this.offerTo(role, client)) return;
@@ -523,6 +552,7 @@ export class Visit {
       if (roleNode >= 0 && !roles.isUnmet(role)) this.unmetNodes[roleNode] = 0;
     }
     this.anythingLeft = this.isWorthOffering();
+    if (this.anythingLeft) this.eligible.readRest(this.agent);
   }
 
   /** Enters the shaped offer in the list of grants and in the ledger. */

@@ -1,100 +1,91 @@
 /**
  * Exclusion masks. For each set of constraints, the engine stores a mask with one flag per agent, which says whether
  * the constraints exclude that agent. Masks serve both the offer constraints of clients and the constraints of
- * requests.
+ * requests. Equal constraints share a mask.
  */
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord } from '../model.js';
-import type { AllocatorState } from '../state.js';
+import type { AllocatorState, MaskUser } from '../state.js';
 
 /** How many unused masks are kept. The same constraints often return, and building a mask evaluates every agent. */
 const UNUSED_MASKS = 64;
-
-/** Adds a mask and returns its number. */
-function addMask({ constraints }: AllocatorState, excludes: (agent: AgentRecord) => boolean): number {
-  const number = constraints.ids.take();
-  constraints.masks[number] = excludes;
-  return number;
-}
-
-/** Sends a whole mask to the engine. With `agentId`, all other agents are excluded without being evaluated. */
-function sendMask({ constraints, agents, program }: AllocatorState, number: number, agentId?: string): void {
-  const excludes = constraints.masks[number]!;
-  program.excludeAll(number);
-  for (const agent of agentId === undefined ? agents.values() : [agents.get(agentId)]) {
-    if (agent !== undefined && !excludes(agent)) program.setExcluded(number, agent.index, false);
-  }
-}
-
-function dropMask({ constraints }: AllocatorState, number: number): void {
-  constraints.masks[number] = undefined;
-  constraints.ids.giveBack(number);
-}
 
 export function isExcluded(client: Client, agent: AgentRecord): boolean {
   return client.framework.constraints!.isAgentExcluded(client.role.name, agent);
 }
 
-/** Returns the mask of a client's offer constraints, or -1 if it has none. Sends the mask if they have changed. */
-export function sendClientMask(state: AllocatorState, client: Client): number {
-  const { numbers } = state.constraints;
-  const { framework, role } = client;
-  if (framework.constraints?.roles.includes(role.name) !== true) {
-    releaseClientMask(state, client);
+/** Returns the mask of a client's offer constraints, or -1 if it has none. */
+export function maskOfClient(state: AllocatorState, client: Client): number {
+  const { constraints, constraintsSource } = client.framework;
+  const role = client.role.name;
+  if (constraints?.roles.includes(role) !== true) {
+    releaseMask(state, client);
     return -1;
   }
 
-  const known = numbers.get(client);
-  const source = JSON.stringify(framework.constraintsSource);
-  const number = known?.number ?? addMask(state, (agent) => isExcluded(client, agent));
-  numbers.set(client, { number, source });
-  if (known?.source !== source) sendMask(state, number);
-  return number;
-}
-
-export function releaseClientMask(state: AllocatorState, client: Client): void {
-  const number = state.constraints.numbers.get(client)?.number;
-  if (number === undefined) return;
-  state.constraints.numbers.delete(client);
-  dropMask(state, number);
+  const source = (constraintsSource as { role_constraints: Record<string, unknown> }).role_constraints[role];
+  return useMask(state, client, JSON.stringify(source), (agent) => constraints.isAgentExcluded(role, agent));
 }
 
 /**
  * Returns the mask of a request, or -1 if the request allows all agents. `value` is the value of the `near` attribute
- * that its gang has chosen. Requests with equal constraints share a mask.
+ * that its gang has chosen.
  */
 export function maskOfRequest(state: AllocatorState, request: RequestRecord, value: string): number {
   const { excludes, constraints, agentId, near } = request;
   if (excludes === null && near === undefined) return -1;
-  const { shared } = state.constraints;
+
   const key = JSON.stringify([constraints ?? null, agentId ?? null, near ?? null, value]);
-  if (state.constraints.keys.get(request) !== key) releaseRequestMask(state, request);
-  let mask = shared.get(key);
+  const isAway = (agent: AgentRecord): boolean => near !== undefined && attributeValue(agent, near) !== value;
+  return useMask(state, request, key, (agent) => excludes?.(agent) === true || isAway(agent), agentId);
+}
+
+/**
+ * Returns the number of the mask with this key, and sends the mask if it is new. With `agentId`, all other agents are
+ * excluded without being evaluated.
+ */
+function useMask(
+  state: AllocatorState,
+  user: MaskUser,
+  key: string,
+  excludes: (agent: AgentRecord) => boolean,
+  agentId?: string,
+): number {
+  const { agents, constraints, program } = state;
+  if (constraints.keys.get(user) !== key) releaseMask(state, user);
+
+  let mask = constraints.shared.get(key);
   if (mask === undefined) {
-    const isAway = (agent: AgentRecord): boolean => near !== undefined && attributeValue(agent, near) !== value;
-    mask = { number: addMask(state, (agent) => excludes?.(agent) === true || isAway(agent)), users: new Set() };
-    shared.set(key, mask);
-    sendMask(state, mask.number, agentId);
+    mask = { number: constraints.ids.take(), users: new Set() };
+    constraints.shared.set(key, mask);
+    constraints.masks[mask.number] = excludes;
+    program.excludeAll(mask.number);
+    for (const agent of agentId === undefined ? agents.values() : [agents.get(agentId)]) {
+      if (agent !== undefined && !excludes(agent)) program.setExcluded(mask.number, agent.index, false);
+    }
   }
-  state.constraints.unused.delete(key);
-  mask.users.add(request);
-  state.constraints.keys.set(request, key);
+
+  constraints.unused.delete(key);
+  constraints.keys.set(user, key);
+  mask.users.add(user);
   return mask.number;
 }
 
-export function releaseRequestMask(state: AllocatorState, request: RequestRecord): void {
-  const { shared, keys, unused } = state.constraints;
-  const key = keys.get(request);
+export function releaseMask({ constraints }: AllocatorState, user: MaskUser): void {
+  const { shared, keys, unused } = constraints;
+  const key = keys.get(user);
   if (key === undefined) return;
-  keys.delete(request);
-  const mask = shared.get(key)!;
-  mask.users.delete(request);
-  if (mask.users.size > 0) return;
+  keys.delete(user);
+  const { users } = shared.get(key)!;
+  users.delete(user);
+  if (users.size > 0) return;
 
   unused.add(key);
   for (const oldest of unused) {
     if (unused.size <= UNUSED_MASKS) return;
-    dropMask(state, shared.get(oldest)!.number);
+    const { number } = shared.get(oldest)!;
+    constraints.masks[number] = undefined;
+    constraints.ids.giveBack(number);
     shared.delete(oldest);
     unused.delete(oldest);
   }

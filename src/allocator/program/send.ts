@@ -6,7 +6,7 @@ import type { Limits } from '../../resources/limits.js';
 import type { Quantities } from '../../resources/quantities.js';
 import type { AgentRef } from '../agents/agent-columns.js';
 import type { AgentProfile } from '../agents/agent-record.js';
-import { sendClientMask } from '../filters/exclusion-masks.js';
+import { maskOfClient } from '../filters/exclusion-masks.js';
 import { sendDemand } from '../demand/demand.js';
 import { AgentBar, LotFlag } from '../engine/opcodes.js';
 import type { Client, FrameworkRecord } from '../model.js';
@@ -104,7 +104,7 @@ export function minimumOf(state: AllocatorState, client: Client): number {
 
 export function sendClient(state: AllocatorState, client: Client): void {
   const { framework, role } = client;
-  const constraint = sendClientMask(state, client);
+  const constraint = maskOfClient(state, client);
   state.program.setClient(
     client.index,
     client.node.id,

@@ -2,7 +2,7 @@
  * Clients: frameworks in roles. A framework is a client of a role while it is subscribed to it or holds something in
  * it; it is active in the role's sorter while the framework is active, subscribed and not suppressed there.
  */
-import { releaseClientMask } from '../filters/exclusion-masks.js';
+import { releaseMask } from '../filters/exclusion-masks.js';
 import { dropDemand } from '../demand/demand.js';
 import type { Client, FrameworkRecord, RoleClients } from '../model.js';
 import { sendClient } from '../program/send.js';
@@ -79,7 +79,7 @@ export function untrackClient(state: AllocatorState, client: Client): boolean {
   if (state.ledger.holdsAnything(client.index)) return false;
   const { role, framework } = client;
   state.filters.dropClient(client);
-  releaseClientMask(state, client);
+  releaseMask(state, client);
   dropDemand(state, client);
   setClientActive(state, client, false);
   state.program.removeClient(client.index);
