@@ -51,7 +51,7 @@ export function quantitiesFromRecord(
   code: ErrorCode = 'INVALID_ARGUMENT',
 ): Quantities {
   const out = new Map<string, number>();
-  for (const [name, milli] of milliEntries(record, field, code)) if (milli > 0) out.set(name, milli);
+  for (const entry of milliEntries(record, field, code)) if (entry[1] > 0) out.set(entry[0], entry[1]);
   return out.size === 0 ? NO_QUANTITIES : out;
 }
 
@@ -72,11 +72,11 @@ export function milliEntries(
     const hint = 'give an object of numbers by resource name, e.g. {"cpus": 1, "mem": 128}';
     throw new MeteError(code, { field, value: record, reason: 'it is not an object', hint });
   }
-  return Object.entries(record).map(([name, value]) => {
+  return Object.keys(record).map((name) => {
     if (name === '') {
       const hint = "name the resource, e.g. 'cpus'";
       throw new MeteError(code, { field, value: name, reason: 'a resource name is empty', hint });
     }
-    return [name, toMilli(value, `${field}.${name}`, code)];
+    return [name, toMilli(record[name]!, `${field}.${name}`, code)];
   });
 }

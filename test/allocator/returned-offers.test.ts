@@ -128,3 +128,37 @@ scenario('a list with an offer that is not held changes nothing', (make) => {
   c.allocator.recoverOffers([{ ...first!, agentId: 'gone' }, { ...first!, frameworkId: 'gone' }, ...c.out]);
   assert.equal(text(c.allocator.agent('s1').available), 'cpus:4;mem:1024');
 });
+
+onEngines('each of two offers on one agent comes back once, in any order', (engine) => {
+  for (const order of ['fg', 'gf']) {
+    const c = new Cluster(engine);
+    c.framework('f', 'a');
+    c.framework('g', 'b');
+    c.agent('x', reserved('cpus', 2, 'a').plus(reserved('cpus', 3, 'b')));
+    const { allocator } = c;
+    const rows = allocator.runRows(0);
+    const offers = [rows.offer(0), rows.offer(1)];
+
+    for (const id of order) {
+      const { agentId, role, resources } = offers.find(({ frameworkId }) => frameworkId === id)!;
+      const recover = (): void => allocator.recoverResources(id, agentId, role, resources);
+      recover();
+      assert.throws(recover, { code: 'NOT_HELD' });
+    }
+    assert.throws(() => allocator.recoverRows(rows, null), { code: 'NOT_HELD' });
+    assert.deepEqual([...allocator.agent('x').held], []);
+  }
+});
+
+onEngines('thousands of different offers have the resources of their agents', (engine) => {
+  const c = new Cluster(engine);
+  c.framework('f', 'a');
+  const totalOf = (i: number) => {
+    return res(`cpus:${1 + (i % 7)};mem:${64 + i};disk:${64 + i};ports:[${i % 5}-9${i % 3 === 0 ? ',20-30' : ''}]`);
+  };
+  for (let i = 0; i < 3000; i++) c.agent(String(i), totalOf(i));
+
+  const { offers } = c.allocator.run(0);
+  assert.equal(offers.length, 3000);
+  for (const { agentId, resources } of offers) assert.equal(resources.toString(), totalOf(Number(agentId)).toString());
+});

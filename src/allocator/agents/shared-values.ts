@@ -8,14 +8,14 @@ import { equalItems } from '../../base/equal-items.js';
 import type { Lot } from '../../resources/lot.js';
 import type { Resources } from '../../resources/resources.js';
 
-const SLOTS = 1024;
+export const SHARED_VALUES = 1024;
 
 export class SharedValues {
-  private readonly known = new Array<Resources | undefined>(SLOTS);
+  private readonly known = new Array<Resources | undefined>(SHARED_VALUES);
 
   /** Returns an identical value from the table if there is one. Otherwise stores and returns the given value. */
   of(resources: Resources): Resources {
-    const slot = resources.hash & (SLOTS - 1);
+    const slot = resources.hash & (SHARED_VALUES - 1);
     const known = this.known[slot];
     if (known !== undefined && isSame(known, resources)) return known;
 

@@ -5,6 +5,7 @@ import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, PlannedOffer, RequestRecord, ReturnedOffer } from '../model.js';
 import { holds } from '../offers/holdings.js';
+import { clientIn } from '../roles/client-columns.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 import { noteAmbiguous, overcounted, updateSpares } from './alike-requests.js';
@@ -12,6 +13,7 @@ import { countTasks, isPlanned, setDeclined } from './demand.js';
 import { changeWanted, mostWanted } from './demand-changes.js';
 import { offeredTasksOf } from './new-offers.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
+import { roomIn } from './task-sizes.js';
 
 /** An offer, or a part of one. */
 export interface OfferPart {
@@ -80,7 +82,8 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   launched.forEach((count, index) => (offered.launched[index]! += count));
   const changes = cut.map((count, index) => count - launched[index]!);
 
-  const hasRoom = (index: number): boolean => rests.some(({ resources }) => offered.sizes.roomIn(index, resources) > 0);
+  const hasRoom = (index: number): boolean =>
+    rests.some(({ resources }) => roomIn(resources, offered.demand[index]!) > 0);
   const declined = positiveIn(changes).filter(hasRoom);
   if (declined.length > 0) noteDeclined(state, client);
 
@@ -196,8 +199,8 @@ function isOfOneSize(offered: OfferedTasks<RequestRecord>, { planned }: OfferPar
 /** Counts as many launches as the offer has lost room for. REQUIRES: `isOfOneSize`. */
 function countRest(state: AllocatorState, client: Client, offer: CountedOffer, rest: Resources): void {
   const offered = client.offered!;
-  const [request = 0] = positiveIn(offer.tasks);
-  const launches = offered.sizes.roomIn(request, offer.value.resources) - offered.sizes.roomIn(request, rest);
+  const request = offered.demand[positiveIn(offer.tasks)[0] ?? 0]!;
+  const launches = roomIn(offer.value.resources, request) - roomIn(rest, request);
   let unused = offer.tasks.reduce((sum, count) => sum + count, -launches);
   const returned = offer.tasks.map((count) => {
     const tasks = Math.max(0, Math.min(count, unused));
@@ -218,8 +221,9 @@ function countRest(state: AllocatorState, client: Client, offer: CountedOffer, r
  */
 export function checkCountable(state: AllocatorState, returned: ReturnedOffer): void {
   const { frameworkId, agentId, role, resources } = returned;
-  const client = state.frameworks.get(frameworkId)?.clients.get(role);
-  if (state.reportsLaunches || client?.offered == null || isOfOneSize(client.offered, returned)) return;
+  const framework = state.reportsLaunches ? undefined : state.frameworks.get(frameworkId);
+  const client = framework && clientIn(framework, role);
+  if (client?.offered == null || isOfOneSize(client.offered, returned)) return;
 
   const offers = client.offered.on(agentId);
   const agent = state.agents.get(agentId);

@@ -1,10 +1,12 @@
 /** Checks of stated demand. An error names the request, its field and the fix, before anything changes. */
+import { defined } from '../../base/defined.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { sizeFrom } from '../checks/amounts.js';
 import { checkId } from '../checks/basic-checks.js';
 import { checkFlag, checkList, checkObject } from '../checks/input-checks.js';
 import type { DemandRequest, RequestRecord } from '../model.js';
+import { sharedSize } from './shared-sizes.js';
 
 /** Maximum number of requests of a framework in a role. */
 export const MAX_REQUESTS = 100;
@@ -39,19 +41,23 @@ export function checkDemand(field: string, requests: unknown, compile: CompileCo
     throw exceeded(field, requests.length, MAX_REQUESTS, 'requests', 'combine equal tasks in one request with a count');
   }
   const records: RequestRecord[] = [];
-  const different = new Set<string>();
-  const ids = new Set<string>();
+  let different: Set<string> | undefined;
+  let ids: Set<string> | undefined;
   checkList(field, requests, (at, request) => {
     const record = checkRequest(at, request, compile);
     checkOrder(`${at}.priority`, record, records.at(-1));
-    if (record.id !== undefined) checkUnique(`${at}.id`, record.id, ids);
+    if (record.id !== undefined) checkUnique(`${at}.id`, record.id, (ids ??= new Set()));
     records.push(record);
-    if (record.constraints !== undefined) different.add(JSON.stringify(record.constraints));
+    if (record.constraints === undefined) return;
+
+    (different ??= new Set()).add(JSON.stringify(record.constraints));
     if (different.size <= MAX_CONSTRAINTS) return;
     const hint = 'use the same constraints for several requests';
     throw exceeded(field, different.size, MAX_CONSTRAINTS, 'different constraints', hint);
   });
-  return records;
+
+  // The copy has no spare capacity, which the garbage collector would move.
+  return records.slice();
 }
 
 function exceeded(field: string, value: number, most: number, what: string, hint: string): MeteError {
@@ -77,19 +83,15 @@ export function checkRequest(field: string, value: unknown, compile: CompileCons
   if (durationMs !== undefined) checkDuration(`${field}.durationMs`, durationMs);
   if (id !== undefined) checkName(`${field}.id`, id);
   const constraints = copyOf(`${field}.constraints`, value['constraints']);
-  return {
-    resources: new Map(resources),
-    count,
-    ...(constraints === undefined ? {} : { constraints }),
-    ...(agentId === undefined ? {} : { agentId }),
-    ...(gang === true ? { gang } : {}),
-    ...(near === undefined ? {} : { near }),
-    ...(priority === undefined ? {} : { priority }),
-    ...(durationMs === undefined ? {} : { durationMs }),
-    ...(id === undefined ? {} : { id }),
-    excludes: exclusionOf(constraints === undefined ? null : compile(constraints, `${field}.constraints`), agentId),
-    wanted: count,
-  };
+  const excludes = exclusionOf(
+    constraints === undefined ? null : compile(constraints, `${field}.constraints`),
+    agentId,
+  );
+  const record = { resources: sharedSize(resources), count, excludes, wanted: count };
+  if ((constraints ?? agentId ?? gang ?? near ?? priority ?? durationMs ?? id) === undefined) return record;
+
+  const isGang = gang === true ? gang : undefined;
+  return Object.assign(record, defined({ constraints, agentId, gang: isGang, near, priority, durationMs, id }));
 }
 
 function exclusionOf(byConstraints: RequestRecord['excludes'], agentId: string | undefined): RequestRecord['excludes'] {

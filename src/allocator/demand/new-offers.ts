@@ -1,5 +1,5 @@
 /** Records new offers in the `OfferedTasks` of their client. */
-import { Resources } from '../../resources/resources.js';
+import type { Resources } from '../../resources/resources.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { OfferedTasks } from './offered-tasks.js';
@@ -13,12 +13,7 @@ export interface OfferedResources {
 
 /** REQUIRES: the client states a demand. */
 export function offeredTasksOf(state: AllocatorState, client: Client): OfferedTasks<RequestRecord> {
-  return (client.offered ??= newOfferedTasks(state, client.demand!));
-}
-
-function newOfferedTasks(state: AllocatorState, demand: readonly RequestRecord[]): OfferedTasks<RequestRecord> {
-  const totalOf = (agentId: string): Resources => state.agents.get(agentId)?.total ?? Resources.EMPTY;
-  return new OfferedTasks(demand, totalOf, state.reportsLaunches);
+  return (client.offered ??= new OfferedTasks(client.demand!, state.agents, state.reportsLaunches));
 }
 
 /** Records an offer for tasks of one request. */

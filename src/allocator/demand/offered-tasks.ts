@@ -2,7 +2,7 @@
  * What became of the tasks of one stated demand: the tasks that each open offer counts for, and those that were
  * launched (docs/internals/allocator/demand.md). A new demand starts with new counts.
  */
-import type { Resources } from '../../resources/resources.js';
+import { Resources } from '../../resources/resources.js';
 import { type SizedRequest, TaskSizes } from './task-sizes.js';
 
 /** The resources of an offer. Those of a run are unpacked only when they are read. */
@@ -27,6 +27,9 @@ export type Doubt = (typeof DOUBTS)[number];
 /** An agent's offers are searched for used ones whenever their number reaches a multiple of this. */
 const PRUNE_STEP = 64;
 
+/** Up to this many offers are searched without an index. */
+const FEW_OFFERS = 8;
+
 const NO_OFFERS: readonly CountedOffer[] = [];
 
 function bySerial(a: CountedOffer, b: CountedOffer): number {
@@ -43,7 +46,8 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
   /** By request: tasks that are offered beyond its count, because its launches may have been those of another. */
   readonly spare: number[];
   private nextSerial = 0;
-  private readonly byAgent = new Map<string, CountedOffer[]>();
+  /** Null until there have been more than a few offers at once. */
+  private byAgent: Map<string, CountedOffer[]> | null = null;
   /** The offers that are not in `byAgent` yet. A run only appends here, which is cheaper. */
   private recent: CountedOffer[] = [];
   private knownSizes: TaskSizes<Request> | null = null;
@@ -51,7 +55,7 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
   /** `isReported`: the caller reports the launches on each offer, so that no used offer stays here. */
   constructor(
     readonly demand: readonly Request[],
-    private readonly totalOf: (agentId: string) => Resources,
+    private readonly agents: { get(id: string): { readonly total: Resources } | undefined },
     public isReported: boolean,
   ) {
     this.launched = demand.map(() => 0);
@@ -61,25 +65,30 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
   }
 
   add(agentId: string, value: Value, tasks: number[], planned?: number): void {
-    this.recent.push({ serial: this.nextSerial++, agentId, planned, value, tasks });
+    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks };
+
+    // The first `push` would allocate room for 17 offers, and most demands get one.
+    if (this.recent.length === 0) this.recent = [offer];
+    else this.recent.push(offer);
   }
 
   /** The offers on an agent, oldest first. */
   on(agentId: string): readonly CountedOffer[] {
-    this.index();
-    return this.byAgent.get(agentId) ?? NO_OFFERS;
+    if (this.byAgent !== null || this.recent.length > FEW_OFFERS) return this.index().get(agentId) ?? NO_OFFERS;
+
+    const isOnAgent = (offer: CountedOffer): boolean => offer.agentId === agentId;
+    return this.recent.every(isOnAgent) ? this.recent : this.recent.filter(isOnAgent);
   }
 
   /** All offers, oldest first. */
   all(): CountedOffer[] {
-    this.index();
-    return [...this.byAgent.values()].flat().sort(bySerial);
+    return [...this.index().values()].flat().sort(bySerial);
   }
 
   /** REQUIRES: `on` has just returned the offer. */
   remove(offer: CountedOffer): void {
-    const offers = this.byAgent.get(offer.agentId)!;
-    if (offers.length === 1) this.byAgent.delete(offer.agentId);
+    const offers = this.byAgent?.get(offer.agentId) ?? this.recent;
+    if (offers.length === 1 && this.byAgent !== null) this.byAgent.delete(offer.agentId);
     else offers.splice(offers.lastIndexOf(offer), 1);
   }
 
@@ -96,15 +105,17 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     return (this.knownSizes ??= new TaskSizes(this.demand));
   }
 
-  private index(): void {
-    if (this.recent.length === 0) return;
+  private index(): Map<string, CountedOffer[]> {
+    const byAgent = (this.byAgent ??= new Map<string, CountedOffer[]>());
+    if (this.recent.length === 0) return byAgent;
 
     for (const offer of this.recent) {
-      const offers = this.byAgent.get(offer.agentId);
-      if (offers === undefined) this.byAgent.set(offer.agentId, [offer]);
+      const offers = byAgent.get(offer.agentId);
+      if (offers === undefined) byAgent.set(offer.agentId, [offer]);
       else if (offers.push(offer) % PRUNE_STEP === 0) this.prune(offer.agentId, offers);
     }
     this.recent = [];
+    return byAgent;
   }
 
   /**
@@ -114,12 +125,12 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
   private prune(agentId: string, offers: readonly CountedOffer[]): void {
     if (this.isReported) return;
 
-    let room = this.totalOf(agentId);
+    let room = this.agents.get(agentId)?.total ?? Resources.EMPTY;
     const kept = [...offers].reverse().filter((offer) => {
       const fits = room.contains(offer.value.resources);
       if (fits) room = room.minus(offer.value.resources);
       return fits;
     });
-    this.byAgent.set(agentId, kept.reverse());
+    this.byAgent!.set(agentId, kept.reverse());
   }
 }

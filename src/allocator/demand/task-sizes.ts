@@ -24,6 +24,17 @@ interface Need {
 /** The column for all resource names that no request has. */
 const OTHER = 0;
 
+/** How many tasks of a request fit into these resources. */
+export function roomIn({ lots }: Resources, { resources }: SizedRequest): number {
+  let tasks = Infinity;
+  resources.forEach((amount, name) => {
+    let sum = 0;
+    for (const lot of lots) if (lot.descriptor.name === name && isPlain(lot)) sum += amountOf(lot);
+    tasks = Math.min(tasks, Math.floor(sum / amount));
+  });
+  return tasks;
+}
+
 export class TaskSizes<Request extends SizedRequest> {
   private readonly columns = new Map<string, number>();
   /** By request. */
@@ -58,12 +69,6 @@ export class TaskSizes<Request extends SizedRequest> {
       this.subtract(index, tasks);
     }
     return taken;
-  }
-
-  /** How many tasks of a request fit into these resources. */
-  roomIn(index: number, resources: Resources): number {
-    this.load(resources);
-    return this.fitting(index, Infinity);
   }
 
   /** The indices of the requests whose tasks have exactly the amounts of these resources. */

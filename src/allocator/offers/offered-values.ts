@@ -1,5 +1,6 @@
 /** The resources of offers. Those of a large run stay packed until a caller asks for them. */
 import type { Resources } from '../../resources/resources.js';
+import { SHARED_VALUES } from '../agents/shared-values.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import type { EngineLedger } from '../program/ledger.js';
 import { type ValueCodec, valueEnd } from '../program/value-codec.js';
@@ -14,6 +15,7 @@ interface ValuesCycle {
   readonly codec: ValueCodec;
   /** The number of the cycle. Until the next cycle, the engine still has the same values. */
   readonly run: number;
+  readonly valueCount: number;
 }
 
 /** The resources of one offer, or of several equal ones. */
@@ -36,14 +38,22 @@ export class OfferedValue {
     const { grants, amounts } = program.engine;
     const offsets = offsetsOf(grants, count);
     const isFew = offsets.length <= FEW_VALUES;
-    const cycle = { numbers: isFew ? null : amounts.slice(0, valueEnd(amounts, offsets.at(-1)!)), codec, run };
+    const numbers = isFew ? null : amounts.slice(0, valueEnd(amounts, offsets.at(-1)!));
+    const cycle = { numbers, codec, run, valueCount: offsets.length };
     return offsets.map(
       (offset, number) => new OfferedValue(isFew ? codec.unpack(amounts, offset) : null, cycle, offset, number),
     );
   }
 
   get resources(): Resources {
-    return (this.unpacked ??= this.cycle!.codec.unpack(this.cycle!.numbers!, this.offset));
+    return (this.unpacked ??= this.unpack());
+  }
+
+  private unpack(): Resources {
+    const { codec, numbers, valueCount } = this.cycle!;
+    return valueCount > SHARED_VALUES
+      ? codec.unpackOneOfMany(numbers!, this.offset)
+      : codec.unpack(numbers!, this.offset);
   }
 
   /** Whether the argument is the same object that the getter `resources` has returned. */

@@ -1,6 +1,6 @@
 /**
- * The offers of the latest run that their frameworks certainly still hold, since nothing has changed on their agents.
- * A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
+ * The offers of the latest run that their frameworks certainly still hold, since nothing has changed on their agents
+ * but answers to other offers. A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
  * share one call.
  */
 import { Resources } from '../../resources/resources.js';
@@ -11,6 +11,8 @@ export class OpenRows {
   offers = new OfferColumns(null);
   /** The row after the last one that was found. It is tried first, as most callers answer offers in order. */
   private next = 0;
+  /** 1 for each row that was answered without a change of its agent being noted. */
+  private closed = new Uint8Array(0);
 
   constructor(private readonly state: AllocatorState) {}
 
@@ -18,7 +20,15 @@ export class OpenRows {
   replace(offers: OfferColumns): OfferColumns {
     this.offers = offers;
     this.next = 0;
+    if (offers.count > this.closed.length) this.closed = new Uint8Array(2 * offers.count);
+    else this.closed.fill(0, 0, offers.count);
     return offers;
+  }
+
+  /** Notes the answer to an open row. */
+  close(row: number): void {
+    this.closed[row] = 1;
+    this.state.ledger.noteAnswer(this.offers.agents[row]!);
   }
 
   /** The open row that contains a return, or -1. The arguments need not have been checked. */
@@ -41,11 +51,11 @@ export class OpenRows {
     return true;
   }
 
-  /** Whether the row's agent is unchanged, and its client is active and states no demand. */
+  /** Whether the row is unanswered, its agent is unchanged, and its client is active and states no demand. */
   private isOpen(row: number): boolean {
     const { offers, state } = this;
     const client = offers.clientNumbers[row]!;
-    if (client < 0 || state.clients.takesAll[client] === 0) return false;
+    if (client < 0 || this.closed[row] === 1 || state.clients.takesAll[client] === 0) return false;
     return state.ledger.isUnchangedSinceGrant(offers.agents[row]!);
   }
 

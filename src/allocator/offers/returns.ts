@@ -12,7 +12,8 @@ import { Resources } from '../../resources/resources.js';
 import { countReturn } from '../demand/answered-offers.js';
 import { grown } from '../engine/grown.js';
 import { ReleaseVerdict } from '../engine/opcodes.js';
-import type { Client, Filters, FrameworkRecord, PlannedOffer, ReturnedOffer } from '../model.js';
+import type { Client, Filters, PlannedOffer, ReturnedOffer } from '../model.js';
+import { clientIn } from '../roles/client-columns.js';
 import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
@@ -82,7 +83,7 @@ export class Returns {
 
     this.addOpen(0, row, resources);
     if (used !== Resources.EMPTY) this.addUse(this.count - 1, this.stage(used));
-    this.state.ledger.noteChange(this.openRows.offers.agents[row]!);
+    this.openRows.close(row);
     return true;
   }
 
@@ -90,8 +91,8 @@ export class Returns {
   settle(): void {
     if (!this.isDeferred) return;
 
-    this.isDeferred = false;
     this.finish();
+    this.isDeferred = false;
   }
 
   /**
@@ -145,7 +146,7 @@ export class Returns {
     const value = this.stage(resources);
     if (value < 0) return false;
 
-    this.addStaged(position, client.index, agent, value, isUsual || framework.roles.has(role));
+    this.addStaged(position, client.index, agent, value, isUsual || clients.isSubscribed(client));
     if (!used.isEmpty) this.addUse(this.count - 1, this.stage(used));
     return true;
   }
@@ -213,7 +214,7 @@ export class Returns {
     if (this.deadlineMs > 0) {
       state.filters.record(output, VERDICT_LENGTH, clients, count, this.deadlineMs, state.generation);
     }
-    for (let number = 0; number < count; number++) state.ledger.noteChange(this.agents[number]!);
+    for (let number = 0; number < count && !this.isDeferred; number++) state.ledger.noteChange(this.agents[number]!);
     state.scheduler.touchAgents(this.agents, 0, count);
 
     if (state.scheduler.ends.size > 0) this.forgetEnds();
@@ -263,7 +264,7 @@ export class Returns {
     const { state } = this;
     if (isUnused) countReturn(state, client, agentId, { resources, planned });
 
-    if (client.framework.roles.has(client.role.name)) {
+    if (state.clients.isSubscribed(client)) {
       if (this.deadlineMs > 0 && state.agents.has(agentId)) state.scheduler.touchClient(client);
     } else if (state.clients.records[client.index] === client) {
       untrackClient(state, client);
@@ -276,8 +277,4 @@ export class Returns {
     this.agents = grown(Int32Array, this.agents, length);
     this.positions = grown(Int32Array, this.positions, length);
   }
-}
-
-function clientIn({ clients, usualClient }: FrameworkRecord, role: string): Client | undefined {
-  return usualClient?.role.name === role ? usualClient : clients.get(role);
 }

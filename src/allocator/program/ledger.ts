@@ -53,6 +53,11 @@ export class EngineLedger {
     this.known[agent] = Known.UNCHANGED_SINCE_GRANT;
   }
 
+  /** As `noteChange`, for the return of an open row. The other offers on the agent stay open. */
+  noteAnswer(agent: number): void {
+    this.known[agent]! &= Known.UNCHANGED_SINCE_GRANT;
+  }
+
   isUnchangedSinceGrant(agent: number): boolean {
     return agent < this.known.length && (this.known[agent]! & Known.UNCHANGED_SINCE_GRANT) !== 0;
   }

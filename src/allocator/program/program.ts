@@ -269,12 +269,20 @@ export class EngineProgram {
 
   /** Sets the requests that a client waits for. Null means that it states no demand. */
   setDemand(client: number, requests: readonly ProgramRequest[] | null): void {
-    const operands = [client, requests?.length ?? -1];
+    const ops = this.begin(requests?.reduce((length, { entries }) => length + 3 + 2 * entries.length, 3) ?? 3);
+    ops[this.at++] = Op.SET_DEMAND;
+    ops[this.at++] = client;
+    ops[this.at++] = requests?.length ?? -1;
+
     for (const { constraint, wanted, entries } of requests ?? []) {
-      operands.push(constraint, wanted, entries.length);
-      for (const [kind, amount] of entries) operands.push(kind, amount);
+      ops[this.at++] = constraint;
+      ops[this.at++] = wanted;
+      ops[this.at++] = entries.length;
+      for (const entry of entries) {
+        ops[this.at++] = entry[0];
+        ops[this.at++] = entry[1];
+      }
     }
-    this.write(Op.SET_DEMAND, ...operands);
   }
 
   /** Marks the demand that was last set for the client as a gang. */

@@ -10,10 +10,12 @@ import type { SharedValues } from '../agents/shared-values.js';
 import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
 import type { DescriptorNumbers } from './descriptor-numbers.js';
 import { Numbering } from './numbering.js';
+import { SharedLots } from './shared-lots.js';
 
 export class ValueCodec {
   private readonly items = new Numbering();
   private packed = new Float64Array(64);
+  private sharedLots: SharedLots | null = null;
 
   constructor(
     readonly descriptors: DescriptorNumbers,
@@ -42,13 +44,25 @@ export class ValueCodec {
 
   /** Unpacks the value that starts at `numbers[at]`. */
   unpack(numbers: Float64Array, at: number): Resources {
+    return this.shared.of(this.unpackWith(null, numbers, at));
+  }
+
+  /** As `unpack`, for one of more values than `SharedValues` holds. Such values share only their lots. */
+  unpackOneOfMany(numbers: Float64Array, at: number): Resources {
+    this.sharedLots ??= new SharedLots((lots, lot) => this.unpackLot(lots, lot));
+    return this.unpackWith(this.sharedLots, numbers, at);
+  }
+
+  private unpackWith(shared: SharedLots | null, numbers: Float64Array, at: number): Resources {
     const end = valueEnd(numbers, at);
     let count = 0;
     for (let lot = at + 1; lot < end; lot = lotEnd(numbers, lot)) count++;
 
     const lots = new Array<Lot>(count);
-    for (let lot = at + 1, i = 0; lot < end; lot = lotEnd(numbers, lot)) lots[i++] = this.unpackLot(numbers, lot);
-    return this.shared.of(Resources.ofNormal(lots));
+    for (let lot = at + 1, i = 0; lot < end; lot = lotEnd(numbers, lot)) {
+      lots[i++] = shared === null ? this.unpackLot(numbers, lot) : shared.at(numbers, lot);
+    }
+    return Resources.ofNormal(lots);
   }
 
   /** Whether the value at this position contains these resources. */

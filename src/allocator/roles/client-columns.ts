@@ -4,7 +4,7 @@
  */
 import { grown } from '../engine/grown.js';
 import { NodeState } from '../engine/opcodes.js';
-import type { Client } from '../model.js';
+import type { Client, FrameworkRecord } from '../model.js';
 
 export class ClientColumns {
   /** The client objects by number. A free number has none. */
@@ -13,6 +13,7 @@ export class ClientColumns {
   readonly roles: string[] = [];
   /** 1 if the client is active and states no demand. */
   takesAll = new Uint8Array(0);
+  private active = new Uint8Array(0);
   /** For each client, the first entry in its chain of filters (or -1), and the number of its live filters. */
   firstFilter = new Int32Array(0);
   filters = new Int32Array(0);
@@ -23,6 +24,7 @@ export class ClientColumns {
     if (index >= this.takesAll.length) {
       const size = Math.max(64, 2 * index);
       this.takesAll = grown(Uint8Array, this.takesAll, size);
+      this.active = grown(Uint8Array, this.active, size);
       this.firstFilter = grown(Int32Array, this.firstFilter, size);
       this.filters = grown(Int32Array, this.filters, size);
     }
@@ -39,13 +41,24 @@ export class ClientColumns {
     return Object.is(this.frameworkIds[index], frameworkId) && Object.is(this.roles[index], role);
   }
 
-  /** Updates `takesAll`. Call it when a client is activated or deactivated, or its demand changes. */
+  /** Updates the flags. Call it when a client is activated or deactivated, or its demand changes. */
   refresh({ index, node, demand }: Client): void {
-    this.takesAll[index] = demand === null && node.state === NodeState.ACTIVE ? 1 : 0;
+    this.active[index] = node.state === NodeState.ACTIVE ? 1 : 0;
+    this.takesAll[index] = demand === null ? this.active[index] : 0;
+  }
+
+  /** Whether the client's framework is subscribed to its role. An active client is, which saves reading the roles. */
+  isSubscribed(client: Client): boolean {
+    const isActive = this.active[client.index] === 1 && this.records[client.index] === client;
+    return isActive || client.framework.roles.has(client.role.name);
   }
 
   /** False only if the client has no filter; filters that have ended may count. */
   mayHaveFilters({ index }: Client): boolean {
     return this.firstFilter[index]! >= 0;
   }
+}
+
+export function clientIn({ clients, usualClient }: FrameworkRecord, role: string): Client | undefined {
+  return usualClient?.role.name === role ? usualClient : clients.get(role);
 }

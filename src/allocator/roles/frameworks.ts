@@ -5,6 +5,7 @@ import { invalid, MeteError } from '../../base/errors.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { agentOf, alreadyExists, checkId, checkRoleNames, checkRoles, frameworkOf } from '../checks/checks.js';
 import { type PriorHolding, priorHoldingsOf } from '../offers/held-resources.js';
+import { clientIn } from './client-columns.js';
 import { activateClient, trackClient, untrackClient } from './clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
@@ -261,10 +262,10 @@ export function setDemand(
   unanswered: readonly OfferedResources[],
 ): void {
   const framework = frameworkOf(state, id);
-  rolesOf(framework, [role]);
+  const known = clientIn(framework, role);
+  const client = known !== undefined && state.clients.isSubscribed(known) ? known : clientOf(state, id, role);
   const compile = constraintCompiler(state.settings.offerConstraintLimits);
   const demand = requests === null ? null : checkDemand('requests', requests, compile);
-  const client = framework.clients.get(role)!;
   assignIdentities(state, client, demand ?? []);
   const cuts = countUnanswered(state, demand ?? [], unanswered);
   if (client.demand === null && demand !== null) state.filters.dropKind(client, 'held');
