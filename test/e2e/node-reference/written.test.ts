@@ -44,6 +44,9 @@ const FILES = {
     export let count = await 0; export const add = () => count++; export { count as default };`,
   'node_modules/plain/package.json': '{ "type": "module", "exports": "./index.js" }',
   'node_modules/plain/index.js': 'export const url = import.meta.url;',
+  'node_modules/waits/package.json': '{ "type": "module", "exports": "./index.js" }',
+  'node_modules/waits/index.js': 'export const rate = await 19;',
+  'lib/passes-wait.mjs': "export * from 'waits';",
   'node_modules/addon/package.json': '{}',
   'node_modules/addon/binding.gyp': '',
   'node_modules/starred/package.json': '{ "type": "module", "exports": { "./*": "./lib/*" } }',
@@ -61,6 +64,11 @@ const EQUAL: Record<string, string> = {
   'one-tick.mjs': `import { ticks } from './lib/ticks.mjs'; import 'plain'; const early = [...ticks];
     export const work = () => [early, ticks];`,
   'addon-data.mjs': "import data from 'addon/package.json' with { type: 'json' }; export const work = () => data;",
+  'required-async.cjs': `exports.work = async () => {
+    const codeOf = (load) => { try { return load(); } catch ({ code }) { return code; } };
+    return [codeOf(() => require('waits')), codeOf(() => require('./lib/passes-wait.mjs')), (await import('waits')).rate];
+  };`,
+  'optional-import.mjs': "export const work = () => import('not-installed').catch(({ code }) => code);",
   'late-order.cjs': "exports.work = async () => Object.keys(await import('./lib/passes-on.mjs')).sort();",
   'late-default.cjs': "exports.work = async () => Object.keys((await import('placed')).default);",
 };

@@ -202,7 +202,7 @@ class ImportRules {
     if (folder === '') {
       if ((await this.resolve(given)) !== '') return null;
       // As in Node, a missing package is an error only when it is loaded. Libraries do so with optional drivers.
-      const isLazy = kind === 'require-call' || (kind === 'dynamic-import' && importer.includes('node_modules'));
+      const isLazy = kind === 'require-call' || kind === 'dynamic-import';
       if (!isLazy) return hint === null ? null : { errors: [{ text: `cannot find ${path}; ${hint}` }] };
       return { path: byName(), external: true };
     }

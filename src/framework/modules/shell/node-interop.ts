@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
-import type { OnResolveResult, PluginBuild } from 'esbuild';
+import type { BuildFailure, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
 import type { Fields } from '../../../base/fields.js';
 
 /** The namespace of adapters. */
@@ -27,11 +27,39 @@ const VALUES = {
   requiredModuleOfRunner: `${REQUIRED} : all`,
 };
 
-export function adapterOf(file: string, kind: keyof typeof VALUES): OnResolveResult {
+/** Node's error for `require` of a module with top-level `await`. The getter throws it for each attempt. */
+const ASYNC_MODULE = `Object.defineProperty(module, 'exports', { get() {
+  const message = 'require() cannot be used on an ESM graph with top-level await. Use import() instead.';
+  throw Object.assign(new Error(message), { code: 'ERR_REQUIRE_ASYNC_MODULE' });
+} });`;
+
+export function adapterOf(file: string, kind: keyof typeof VALUES | 'asyncModule'): OnResolveResult {
+  const place = { path: `${relative(process.cwd(), file)}.cjs`, namespace: ADAPTER };
+  if (kind === 'asyncModule') return { ...place, pluginData: ASYNC_MODULE };
+
   const contents = `let value;
     const adapt = (all) => { ${VALUES[kind].includes('view') ? VIEW : ''} return ${VALUES[kind]}; };
     Object.defineProperty(module, 'exports', { get: () => (value ??= adapt(require(${JSON.stringify(file)}))) });`;
-  return { path: `${relative(process.cwd(), file)}.cjs`, namespace: ADAPTER, pluginData: contents };
+  return { ...place, pluginData: contents };
+}
+
+const ONLY_STATIC_IMPORTS: Plugin = {
+  name: 'static',
+  setup(set) {
+    set.onResolve({ filter: /./ }, ({ kind }) =>
+      ['import-statement', 'entry-point'].includes(kind) ? null : { external: true },
+    );
+  },
+};
+
+/** Whether an ES module, or one that it imports, has a top-level `await`. esbuild says so only by refusing such a build. */
+export async function awaitsAtTop({ esbuild, initialOptions }: PluginBuild, file: string): Promise<boolean> {
+  const options = { bundle: true, write: false, format: 'cjs', platform: 'node', logLevel: 'silent' } as const;
+  const { conditions = [] } = initialOptions;
+  return esbuild.build({ ...options, conditions, entryPoints: [file], plugins: [ONLY_STATIC_IMPORTS] }).then(
+    () => false,
+    ({ errors = [] }: Partial<BuildFailure>) => errors.some(({ text }) => text.startsWith('Top-level await')),
+  );
 }
 
 export function serveAdapters(set: PluginBuild): void {

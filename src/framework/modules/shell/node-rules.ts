@@ -7,7 +7,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import type { ImportKind, OnResolveArgs, OnResolveResult, PluginBuild } from 'esbuild';
 import { compilesAsScript } from './code-loads.js';
-import { ADAPTER, adapterOf, expectsBabelDefault } from './node-interop.js';
+import { ADAPTER, adapterOf, awaitsAtTop, expectsBabelDefault } from './node-interop.js';
 import { ImportResolver, requiredFile } from './node-resolver.js';
 import { hasModuleType, isCommonJs, packageOf } from './package-folders.js';
 import { type LoadedSource, TYPESCRIPT } from './typescript-configs.js';
@@ -39,6 +39,7 @@ export class NodeRules {
   private readonly imports = new ImportResolver();
   private readonly replacements = new Map<string, Promise<string>>();
   private readonly scripts = new Map<string, boolean>();
+  private readonly awaiting = new Map<string, Promise<boolean>>();
   private readonly moduleTypes = new Map<string, boolean>();
   /** The imported files that esbuild has not resolved itself. It does not know their `type`. */
   private readonly replaced = new Set<string>();
@@ -66,7 +67,7 @@ export class NodeRules {
     const found = file === '' ? null : { path: file };
     if (typeof given.pluginData === 'symbol') return found;
 
-    if (kind === 'require-call') return this.requiredModule(file) ?? found;
+    if (kind === 'require-call') return (await this.requiredModule(set, file)) ?? found;
     if (!this.needsAdapters(importer)) return found;
 
     const target = file || (path.startsWith('.') ? resolve(resolveDir, path) : await this.ofBundler(set, given));
@@ -90,8 +91,10 @@ export class NodeRules {
     return TYPESCRIPT.test(file) && dirname(importer) === resolveDir ? file : '';
   }
 
-  private requiredModule(file: string): OnResolveResult | null {
+  private async requiredModule(set: PluginBuild, file: string): Promise<OnResolveResult | null> {
     if (!/\.m?js$/.test(file) || this.isCommonJs(file) || compilesAsScript(readFileSync(file, 'utf8'))) return null;
+    if (await cached(this.awaiting, file, () => awaitsAtTop(set, file))) return adapterOf(file, 'asyncModule');
+
     return adapterOf(file, this.program.isPlainNode ? 'requiredModule' : 'requiredModuleOfRunner');
   }
 
