@@ -63,6 +63,11 @@ export const ERRORS = {
   CHECKPOINT_FAILED: { httpStatus: 500, retry: false, summary: 'An agent cannot write its checkpoint.' },
   CRASHED: { httpStatus: 500, retry: true, summary: 'A call has ended its thread or its executor.' },
   IMPORT_FAILED: { httpStatus: 500, retry: false, summary: 'An agent cannot load the module of a function.' },
+  FILE_NOT_SENT: {
+    httpStatus: 500,
+    retry: false,
+    summary: 'Code on an agent needs a file that its caller has not sent.',
+  },
   UNSENDABLE_RESULT: { httpStatus: 500, retry: false, summary: 'The result of a call cannot be sent.' },
   INTERNAL: { httpStatus: 500, retry: false, summary: 'An invariant of mete is violated: a bug.' },
 } as const satisfies Record<string, ErrorClass>;

@@ -18,8 +18,15 @@ export const JOBS_REMOTE = 'jobs of this master';
 /** The variable with the token by which the driver of a module authenticates as the principal of its job. */
 export const DRIVER_TOKEN_VARIABLE = 'METE_DRIVER_TOKEN';
 
-/** The time zone of the program that has sent code. Agents make it TZ, unless that is set. */
-export const CALLER_ZONE_VARIABLE = 'METE_CALLER_TZ';
+/** Begins the variables with settings of the program that has sent code. Agents before 0.8.0 know only that for TZ. */
+export const CALLER_PREFIX = 'METE_CALLER_';
+
+export const LOCALE_VARIABLES: readonly string[] = ['LANG', 'LANGUAGE'].concat(
+  ['ALL', 'COLLATE', 'CTYPE', 'MESSAGES', 'MONETARY', 'NUMERIC', 'TIME'].map((name) => `LC_${name}`),
+);
+
+/** Those settings. An agent applies each group, unless the task or the agent's operator sets one of its variables. */
+export const CALLER_SETTINGS: readonly (readonly string[])[] = [['TZ'], ['NODE_ENV'], LOCALE_VARIABLES];
 
 const USER_LABEL = 'mete.user';
 

@@ -256,7 +256,7 @@ test('a module finds an absolute path of the option files at its own place', asy
   assert.equal((await compare('absolute.mjs', ['', 'assets/views/a.html', files])).there, 'page');
 });
 
-test('on a shared disk, a module beside a sent path writes to its own folder, and a warning names the copy', async () => {
+test('on a shared disk, a module beside a sent path writes to its own folder', async () => {
   project.write({
     '../tool/sent.txt': 'before',
     '../tool/unsent.txt': 'unsent',
@@ -269,9 +269,7 @@ test('on a shared disk, a module beside a sent path writes to its own folder, an
       console.log(JSON.stringify(fs.readFileSync('../tool/new.txt', 'utf8')));`,
   });
 
-  const ended = await project.node('shared.mjs');
-  assert.equal(resultOf(ended), 'before unsent');
-  assert.match(ended.stderr, /MeteWarning: .*tool\/sent\.txt, not to its sent copy; the copy is "sent\.txt"/);
+  assert.equal(resultOf(await project.node('shared.mjs')), 'before unsent');
 });
 
 test('a program without the hooks finds the dependencies of a project that computes names', async () => {

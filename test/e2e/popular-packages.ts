@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
+import { USUAL_FILES } from './node-reference/package-calls.js';
 import { canHide, moduleText, openProject, type Project } from './project.js';
 
 /** By package: its version, and a module whose `work` makes it read its files. */
@@ -93,6 +94,7 @@ before(async () => {
   const dependencies = Object.fromEntries(Object.entries(PACKAGES).map(([name, [version]]) => [name, version]));
   project.write({ 'package.json': JSON.stringify({ private: true, dependencies }), 'main.mjs': MAIN });
   execFileSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: project.directory });
+  project.write(USUAL_FILES);
   project.linkMete();
 });
 after(() => project.ground.close());

@@ -130,18 +130,22 @@ test('a linked package is fetched without its secrets and ignored files', { skip
   assert.deepEqual(filesWith('LINKED-SECRET'), []);
 });
 
-test('the defaults of a linked package travel, and a warning names its secrets', { skip }, async () => {
-  install('settings', "module.exports = require('fs').readdirSync(__dirname).sort();", {}, 'settings');
-  const travelling = ['.env.defaults', '.env.local.example', 'index.js', 'package.json'];
+test('the defaults of a linked package travel, but not its secrets', { skip }, async () => {
+  install(
+    'settings',
+    "module.exports = (name) => require('fs').readFileSync(__dirname + '/' + name, 'utf8');",
+    {},
+    'settings',
+  );
   for (const name of ['.env.defaults', '.env.local.example', '.env.production']) {
     project.write({ [`settings/${name}`]: 'PAGE=50' });
   }
-  project.write({ 'settings.cjs': 'module.exports = (name) => require(name);' });
   symlinkSync('../settings', join(project.directory, 'node_modules/settings'));
 
-  const ended = await runWith({}, [JSON.stringify(['settings.cjs', 'settings'])], 'main.mjs');
-  assert.deepEqual(resultOf(ended).there, travelling);
-  assert.match(ended.stderr, /settings\/\.env\.production" is not sent, because it may hold credentials/);
+  const code = 'module.exports = ([name, ...files]) => files.map(require(name));';
+  await assertResult(['PAGE=50', 'PAGE=50'], 'settings.cjs', code, ['settings', '.env.defaults', '.env.local.example']);
+  const { there } = await compare('settings.cjs', code, ['settings', '.env.production']);
+  assert.match(there, /settings\/\.env\.production, which was not sent/);
 });
 
 test('the path of a script moves no module, and sends no package until it is started', { skip }, async () => {
@@ -238,6 +242,22 @@ test('functions and modules have the time zone of their caller, unless env has o
   }
 });
 
+test('functions and modules have the NODE_ENV and the locale of their caller, unless env has them', async () => {
+  const env = { NODE_ENV: 'staging', LC_ALL: 'de_DE.UTF-8', OTHER: 'a' };
+  const code = 'export default () => [process.env.NODE_ENV, (1.5).toLocaleString()];';
+  await assertResult(['staging', '1,5'], 'locale.mjs', code, null, {}, env);
+
+  const own = { env: { NODE_ENV: 'test', LANG: 'en_US.UTF-8' } };
+  assert.deepEqual((await compare('locale.mjs', code, null, own, env)).there, ['test', '1.5']);
+
+  project.write({
+    'mine.mjs': moduleText("run: () => [...work(), 'OTHER' in process.env],", "import work from './locale.mjs';"),
+  });
+  for (const flags of WITH_DRIVER) {
+    assert.deepEqual(resultOf(await runWith(env, ['run', ...flags, './mine.mjs'])), ['staging', '1,5', false]);
+  }
+});
+
 test('functions keep their text and their names', async () => {
   const helped = 'const tidy = (word) => word.trim(); return tidy(text) + tidy.name;';
   install('callback', `exports.callback = (text) => { ${helped} };`);
@@ -288,15 +308,15 @@ test('all parts of a module find the files of --file, also with a driver', { ski
     const ended = await run('run', ...flags, '--file', '.', '--file', '../tables', './join.mjs');
     assert.deepEqual(resultOf(ended), ['near', 'far', 'near']);
   }
-  assert.match((await run('run', './join.mjs')).stderr, /ENOENT.*near\.txt.*send\s+it\s+with\s+--file/s);
+  assert.match((await run('run', './join.mjs')).stderr, /FILE_NOT_SENT.*near\.txt.*send\s+it\s+with\s+--file/s);
 });
 
-test('an error names the sent copy of a file, and advises sending only one that was not sent', { skip }, async () => {
+test('an absolute path leads to its sent copy, and an error advises sending an ignored file', { skip }, async () => {
   project.write({ 'pages/a.txt': 'a', 'pages/private.txt': 'b' });
   const errorOf = async (name: string) =>
     (await compare('read.mjs', `${READ} export default read;`, join(project.directory, name), { files: ['pages'] }))
       .there;
 
-  assert.match(await errorOf('pages/a.txt'), /'; it was sent as "pages\/a\.txt": use that path, relative to [a-z ]+$/);
+  assert.equal(await errorOf('pages/a.txt'), 'a');
   assert.match(await errorOf('pages/private.txt'), /send it with the option "files"/);
 });

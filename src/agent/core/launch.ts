@@ -3,7 +3,7 @@
  * agent.
  */
 import { withFields } from '../../base/with-fields.js';
-import { CALLER_ZONE_VARIABLE } from '../../protocol/job-identity.js';
+import { CALLER_PREFIX, CALLER_SETTINGS } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
@@ -187,11 +187,23 @@ function executorEnvironment(
   }
 
   const variables = info.command?.environment?.variables ?? [];
-  const zone = variables.find(({ name }) => name === CALLER_ZONE_VARIABLE)?.value;
-  if (zone !== undefined) environment['TZ'] ??= zone;
+  Object.assign(environment, callerSettings(variables, environment));
 
   const own = executor.generated ? [] : variables;
   // The driver adds secrets.
   for (const { name, value, secret } of own) if (secret === undefined) environment[name] = value ?? '';
   return Object.assign(environment, executorDeviceVariables(state, executor));
+}
+
+/** The settings of the program that has sent code, without the groups of which a variable is set already. */
+function callerSettings(
+  variables: readonly { readonly name: string; readonly value?: string }[],
+  environment: Readonly<Record<string, string>>,
+): Record<string, string> {
+  if (!variables.some(({ name }) => name.startsWith(CALLER_PREFIX))) return {};
+
+  const given = new Map(variables.map(({ name, value = '' }) => [name, value]));
+  const free = CALLER_SETTINGS.filter((group) => !group.some((name) => name in environment || given.has(name))).flat();
+  const sent = free.filter((name) => given.has(CALLER_PREFIX + name));
+  return Object.fromEntries(sent.map((name) => [name, given.get(CALLER_PREFIX + name)!]));
 }

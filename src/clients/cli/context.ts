@@ -37,6 +37,8 @@ export interface CommandContext extends Host {
   /** Whether `out` is a terminal, and its width. */
   readonly terminal: TerminalSize;
   readonly driver?: DriverContext;
+  /** The command runs as the driver of a job with a module. */
+  readonly isDriver?: boolean;
   /** Runs another command line of this program. */
   readonly run?: (args: readonly string[], context: CommandContext) => Promise<number>;
   /** Runs the benchmarks. */

@@ -16,7 +16,7 @@ import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } fro
 import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from '../on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
-import { withConditions, withZone } from '../../framework/modules/shell/program-settings.js';
+import { withConditions } from '../../framework/modules/shell/program-settings.js';
 import { sourcesOf } from '../../framework/modules/shell/sent-files.js';
 import { placeVariables, type Sources } from '../../framework/modules/worker/sent-places.js';
 import { RoleClient, type RoleHost } from './leases/role-client.js';
@@ -39,8 +39,8 @@ export interface CallHost extends RoleHost {
   codeOf(call: RemoteFunction): Promise<CallCode>;
   /** Makes files available to agents; absent: functions run in this process, where they have them. */
   share?(paths: readonly string[]): Promise<SharedEntries>;
-  /** The time zone for agents; absent: functions run in this process. */
-  zone?(): string | undefined;
+  /** The variables with the settings of this program; absent: functions run in this process. */
+  settings?(): Readonly<Record<string, string>>;
 }
 
 /** The files must be released after the last call. */
@@ -220,12 +220,14 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
 
   private shapeOf(options: CallOptions): Shape {
     const given = Object.fromEntries(Object.entries(options).filter(([name]) => SHAPE_OPTIONS.has(name)));
-    const zone = this.host.zone?.();
-    const text = JSON.stringify([given, zone]);
+    const settings = this.host.settings?.();
+    const text = JSON.stringify([given, settings]);
     const known = this.shapes.get(text);
     if (known !== undefined) return known;
     const template = templateOf(given, this.options.role);
-    const key = JSON.stringify(zone === undefined ? template : { ...template, env: withZone(template.env, zone) });
+    const key = JSON.stringify(
+      settings === undefined ? template : { ...template, env: { ...template.env, ...settings } },
+    );
     // A copy: the caller may change its options.
     const shape = { key, template: JSON.parse(key) as Shape['template'] };
     if (this.shapes.size === MAX_SHAPES) this.shapes.clear();

@@ -2,6 +2,7 @@
 import { MeteError } from '../../base/errors.js';
 import type { SharedPackages } from '../../framework/modules/shell/package-server.js';
 import type { SentFiles } from '../../framework/modules/shell/sent-files.js';
+import type { Project } from '../../framework/modules/worker/project-wire.js';
 import type { TaskTemplate } from '../../framework/task/core/template.js';
 import type { CallOptions } from './cluster-types.js';
 import type { FunctionCode } from './functions/function-code.js';
@@ -10,6 +11,8 @@ import type { RemoteFunction } from './functions/remote-function.js';
 export interface CallCode extends FunctionCode, SharedPackages {
   /** The part of a batch that one call of it fills, by the time and the bytes of its latest calls; at most 1. */
   cost: number;
+  /** Absent: functions run in this process. */
+  readonly project?: Project;
 }
 
 /** What a lease needs. Calls with the same key share leases. */

@@ -2,7 +2,7 @@
 import { defined } from '../../base/defined.js';
 import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import { createMasterSource, defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
-import { currentZone } from '../../framework/modules/shell/program-settings.js';
+import { currentSettings } from '../../framework/modules/shell/program-settings.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';
 import type { Tls } from '../../platform/tls/tls.js';
 import type { CallCode } from './call.js';
@@ -54,7 +54,7 @@ export class ClusterClient implements Cluster {
       hasSingleCalls: false,
       codeOf: (call) => this.codeFor(call),
       share: (paths) => this.files.share(paths, 'function'),
-      zone: currentZone,
+      settings: currentSettings,
       open: (lease, memMb) => this.server.open(lease, memMb),
       wait: (promise) => promise,
     };
@@ -98,7 +98,7 @@ export class ClusterClient implements Cluster {
       ]);
       // The exports that one expression creates differ in the variables around them.
       if (code.isExport && site !== null) this.codesBySite.delete(site);
-      return { ...code, ...(await this.server.sharePackages(code)), cost: 1 };
+      return { ...code, ...(await this.server.sharePackages(code)), project: this.server.projectOf(code), cost: 1 };
     };
     const shared = site === null ? undefined : this.codesBySite.get(site);
     const made = shared?.then((code) => (code.isExport ? make() : code), make) ?? make();

@@ -134,6 +134,7 @@ function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: 
     files: [],
     uris: [],
     isExport: false,
+    file: '',
     member: { keys: [], name: '' },
     cost: 1,
     mapStack: String,

@@ -265,6 +265,18 @@ test("an executor has its caller's time zone, unless the agent's flag or its com
   assert.deepEqual(zones, ['Asia/Tokyo', 'UTC', 'CET']);
 });
 
+test("an executor has its caller's locale only if no part of another one is set", () => {
+  const localeOf = (executorEnvironment: Record<string, string>) => {
+    const agent = Harness.registered({ executorEnvironment });
+    const variables = [{ name: 'METE_CALLER_LC_ALL', value: 'de_DE' }];
+    agent.run(
+      task('t1', { executor: executorInfo('e1', { command: { value: './run', environment: { variables } } }) }),
+    );
+    return launched(agent.take()).environment['LC_ALL'];
+  };
+  assert.deepEqual([localeOf({}), localeOf({ LANG: 'fr_FR' })], ['de_DE', undefined]);
+});
+
 test('variables of a command task are not passed to its generated executor', () => {
   const variables = [
     { name: 'NODE_OPTIONS', value: '--require ./x.js' },

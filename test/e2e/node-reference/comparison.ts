@@ -33,9 +33,10 @@ const MAIN = `import { once } from 'node:events';
 
   const cluster = await connect();
   const all = {};
-  for (const file of process.argv.slice(2)) {
+  const [options, ...files] = process.argv.slice(2);
+  for (const file of files) {
     const url = new URL(file, import.meta.url).href;
-    const agent = await outcomeOf(async () => cluster.run((await import(url)).work, undefined, { memMb: 1024 }));
+    const agent = await outcomeOf(async () => cluster.run((await import(url)).work, undefined, { memMb: 1024, ...JSON.parse(options) }));
 
     const thread = new Worker(new URL('./thread.mjs', import.meta.url), { workerData: url });
     const [node] = await once(thread, 'message');
@@ -52,14 +53,25 @@ export async function openComparison(): Promise<Project> {
 }
 
 /** By file. The agent runs first, so it cannot profit from what the thread writes. */
-export async function compare(project: Project, files: readonly string[]): Promise<Record<string, Compared>> {
+export async function compare(
+  project: Project,
+  files: readonly string[],
+  options: object = {},
+): Promise<Record<string, Compared>> {
   const { ground, cluster, directory } = project;
   const env = { METE_MASTER: cluster.master, NODE_PATH: join(directory, GLOBAL_FOLDER) };
-  const running = ground.start(files, { program: 'compare.mjs', cwd: directory, env });
+  const running = ground.start([JSON.stringify(options), ...files], { program: 'compare.mjs', cwd: directory, env });
 
   const { code, stdout, stderr } = await endOf(running, 'the comparison', TIMEOUT_MS);
   assert.equal(code, 0, stderr);
   return JSON.parse(stdout);
+}
+
+/** The call has failed for a file, with an error that names the file and both fixes. */
+export function assertNeeds({ node, agent }: Compared, path: string): void {
+  assert.ok('value' in node, `the reference has failed: ${JSON.stringify(node)}`);
+  assert.ok('error' in agent && agent.error.includes(`${path}, `), JSON.stringify(agent));
+  assert.match(agent.error, /^FILE_NOT_SENT: .*the option "files".*\.meteignore/);
 }
 
 export function assertEqual({ node, agent }: Compared): void {

@@ -113,3 +113,55 @@ export const PACKAGE_CALLS: Record<string, readonly [version: string, call?: str
   yup: ['1.7.1', "m.number().isValidSync('a')"],
   zod: ['4.7.0', "m.z.number().safeParse('a').error.issues[0].message"],
 };
+
+/** What most projects have. No result of `PACKAGE_CALLS` depends on it, so no call may fail for it. */
+export const USUAL_FILES: Record<string, string> = {
+  '.browserslistrc': 'ie 10\n',
+  '.dockerignore': 'node_modules\n',
+  '.editorconfig': 'root = true\n[*]\nindent_style = space\nindent_size = 3\n',
+  '.env': 'CURRENCY=EUR\n',
+  '.eslintrc.json': '{ "root": true }',
+  '.git/HEAD': 'ref: refs/heads/main\n',
+  '.github/workflows/ci.yml': 'on: push\n',
+  '.gitignore': 'node_modules\n.env\nskipped.csv\n',
+  '.npmrc': 'fund=false\n',
+  '.nvmrc': '20\n',
+  '.prettierrc': '{ "singleQuote": true }',
+  LICENSE: 'MIT\n',
+  'README.md': '# shop\n',
+  'tsconfig.json': '{ "compilerOptions": { "strict": true } }',
+};
+
+/** The other files that `READING_CALLS` use. */
+export const READ_FILES: Record<string, string> = {
+  '.shoprc': '{ "vat": 19 }',
+  'config/default.json': '{ "vat": 19 }',
+  'data/a.csv': '5',
+  'data/deep/b.csv': '7',
+  'data/skipped.csv': '',
+  'locales/de.json': '{ "hello": "hallo" }',
+  'locales/en.json': '{ "hello": "hello" }',
+  'views/page.njk': '{{ 6 * 7 }}',
+};
+
+/** As `PACKAGE_CALLS`, but the results depend on the project. `needs`: the file for which the call fails unless it is sent. */
+export const READING_CALLS: Record<string, readonly [version: string, call: string, needs?: string]> = {
+  autoprefixer: ['10.7.1', 'd().info()'],
+  config: ['3.3.12', "d.get('vat')", 'config/default.json'],
+  cosmiconfig: ['9.0.0', "m.cosmiconfig('shop').search().then(({ config }) => config)"],
+  dotenv: ['18.0.10', '({ ...d.config({ quiet: true, processEnv: {} }).parsed })', '.env'],
+  editorconfig: ['2.0.0', "d.parse('data/a.csv')"],
+  'fast-glob': ['3.3.3', "d('data/**/*.csv').then((all) => all.sort())"],
+  'find-up': ['8.0.0', "m.findUp('README.md').then((path) => path.split('/').at(-1))"],
+  'fs-extra': ['11.4.1', "d.readJson('config/default.json', { throws: false })", 'config/default.json'],
+  glob: ['15.0.22', "m.globSync('data/**/*.csv').sort()"],
+  globby: ['14.1.0', "m.globby('data/**', { gitignore: true }).then((all) => all.sort())"],
+  i18n: [
+    '0.15.4',
+    "new d.I18n({ directory: 'locales', updateFiles: false }).__({ phrase: 'hello', locale: 'de' })",
+    'locales/de.json',
+  ],
+  nunjucks: ['3.2.4', "d.configure('views').render('page.njk')", 'views/page.njk'],
+  prettier: ['3.10.3', "m.resolveConfig('data/a.js', { editorconfig: true })"],
+  rc: ['1.2.8', "d('shop', {}, {}).vat"],
+};

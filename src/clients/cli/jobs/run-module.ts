@@ -47,13 +47,14 @@ export function moduleOptions(
   request: ModuleRequest,
   config: RunConfiguration,
   masters: Masters,
-  { environment, driver }: Pick<CommandContext, 'environment' | 'driver'>,
+  { environment, driver, isDriver }: Pick<CommandContext, 'environment' | 'driver' | 'isDriver'>,
   warn: (text: string) => void = () => undefined,
 ): RunModuleOptions {
   const given = {
     inputs: request.inputs,
     files: request.files,
     inputOrigin: originIn(environment),
+    isDriver: isDriver === true || driver !== undefined,
     // The inputs of a driver have left the user's machine already.
     onIgnored: driver === undefined ? warn : undefined,
     copies: request.copies,

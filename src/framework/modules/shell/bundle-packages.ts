@@ -6,10 +6,8 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { orElse } from '../../../base/or-else.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
-import { changeTimeOf } from '../worker/real-or-copies.js';
 import {
   OWN_FOLDER,
   platformName,
@@ -41,8 +39,6 @@ export interface OnDemand {
   readonly folders: ReadonlyMap<string, string>;
   /** With the dependencies that have not travelled; null unless the index has all. Throws MeteError INVALID_ARGUMENT. */
   shipmentOf(wanted: Wanted): Shipment | null;
-  /** For each own file that has changed since it was sent, the time of that; else null. */
-  changeTimesOf(paths: readonly string[]): (number | null)[];
 }
 
 export interface PackageOptions {
@@ -67,11 +63,6 @@ function isLinked(folder: string): boolean {
 function ownEntryOf(path: string): TreeEntry {
   const { mode, size, mtimeMs } = statSync(path);
   return { kind: 'file', name: ownNameOf(path), path, mode: mode & 0o777, bytes: size, mtimeMs };
-}
-
-function hasChanged(path: string, sent: TreeEntry): boolean {
-  const now = orElse(() => statSync(path), null);
-  return now?.size !== sent.bytes || now.mtimeMs !== sent.mtimeMs;
 }
 
 export class BundlePackages {
@@ -273,7 +264,7 @@ export class BundlePackages {
     const files = [...packageFiles, ...ownFiles];
 
     const ownPaths = ownFiles.map(({ name }) => name.slice(OWN_FOLDER.length));
-    const onDemand = this.onDemand(layout, sent, ownFiles);
+    const onDemand = this.onDemand(layout, sent, ownPaths);
     const facts = JSON.stringify([installed, files, onDemand?.index, [...this.offered]]);
     const packages: SentPackages = {
       imports: imports.map(([alias]) => alias),
@@ -297,13 +288,13 @@ export class BundlePackages {
   private onDemand(
     layout: PackageLayout,
     sent: ReadonlySet<string>,
-    entries: readonly TreeEntry[],
+    ownFiles: readonly string[],
   ): OnDemand | undefined {
     const { offered, namedFiles } = this;
-    const own = new Map(entries.map((entry) => [entry.name.slice(OWN_FOLDER.length), entry]));
-    const ownFiles = [...own.keys()];
     const late = new Map([...namedFiles.lateFiles].sort().map((path) => [portableOf(path), path]));
-    if (offered.size + ownFiles.length + late.size === 0) return undefined;
+    // The hooks also guard the project in threads, forks and computed loads.
+    const needsHooks = this.servesOnDemand && this.runTimeNames.reachesLoader;
+    if (!needsHooks && offered.size + ownFiles.length + late.size === 0) return undefined;
 
     // Code that lists `node_modules` may open all, and a linked package that no manifest names may be private.
     const declared = this.runTimeNames.declared();
@@ -324,9 +315,7 @@ export class BundlePackages {
       const { files, ...more } = layout.shipmentOf(places.filter((path) => !sent.has(path)));
       return { files: [...files, ...paths.map((path) => ownEntryOf(late.get(path)!))], ...more };
     };
-    const changeTimesOf = (paths: readonly string[]): (number | null)[] =>
-      paths.map((path) => (own.has(path) && hasChanged(path, own.get(path)!) ? changeTimeOf(path) : null));
-    return { index, folders: offered, shipmentOf, changeTimesOf };
+    return { index, folders: offered, shipmentOf };
   }
 
   dependenciesOf(folder: string): Map<string, string> {

@@ -16,12 +16,12 @@ import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
 import { generatedEntry, type TreeEntry } from '../../task/shell/tree-entry.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
-import { linkPackage } from '../worker/load-code.js';
+import { linkPackage, needsCopies } from '../worker/load-code.js';
 import { useOriginalTexts } from '../worker/original-texts.js';
-import { differingFiles } from '../worker/real-or-copies.js';
+import { guardProject } from '../worker/project-guard.js';
 import { HOOKS_FILE, INDEX_FILE, OWN_FOLDER } from '../worker/sent-code.js';
 import { useSentPlaces } from '../worker/sent-places.js';
-import { useHooks } from '../worker/use-hooks.js';
+import { ownSettings, useHooks } from '../worker/use-hooks.js';
 import { BundlePackages, type OnDemand, type Placed } from './bundle-packages.js';
 import {
   configPaths,
@@ -37,6 +37,7 @@ import { NodeRules } from './node-rules.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { exportConditions, hasRunner } from './program-settings.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
+import { asModuleCode, inModule, type ProjectList, StoredProject, withGuardedParts } from './stored-project.js';
 import { loadEsbuild } from './esbuild-package.js';
 import { type LoadedSource, TypeScriptConfigs } from './typescript-configs.js';
 
@@ -48,6 +49,8 @@ export interface ModuleBundle extends Placed {
   readonly map: string;
   /** Source files of the bundle. */
   readonly sources: readonly string[];
+  /** Of a module that `asModule` has made, if it has a list of its project. */
+  readonly stored?: StoredProject | undefined;
   /** Maps error stacks of the bundle to the source files. */
   readonly mapStack: StackMapper;
 }
@@ -103,7 +106,18 @@ export async function bundleModule(
   const { file, bundle } = await writeBundle(module, directory, { isForDriver, keepsTexts: true });
   useOriginalTexts();
   beforeLoad?.(bundle);
-  return { ...bundle, module: await load(file, module, bundle.mapStack) };
+
+  const path = entryPath(module);
+  const [ofProject, , ofPackages] = lastLinesOf(path);
+  const [stored] = listAfter<ProjectList>(PROJECT_MARK, ofProject).map((list) => new StoredProject(list));
+  if (ofPackages.startsWith(PACKAGES_MARK)) await prepareDriver(dirname(path), file, bundle, stored);
+
+  const start = (): Promise<AnyModule> => load(file, module, bundle.mapStack);
+  return {
+    ...bundle,
+    stored,
+    module: stored === undefined ? await start() : withGuardedParts(await asModuleCode(start)),
+  };
 }
 
 /** Writes the bundle of a module into `directory`, where Node can import it. Throws MeteError INVALID_ARGUMENT. */
@@ -119,7 +133,7 @@ export async function writeBundle(
   const packages = new BundlePackages({ entry, own: packageOf(entry)?.folder, servesOnDemand: !isForDriver });
   packages.keepsTexts = keepsTexts;
 
-  const [ofPlaces, ofPackages] = lastLinesOf(path);
+  const [, ofPlaces, ofPackages] = lastLinesOf(path);
   const ownFolder = join(dirname(path), OWN_FOLDER);
   const ownFiles = ownFilesIn(ownFolder);
   packages.adopt(packagesBeside(path, ofPackages), ownFiles, listAfter<string>(PLACES_MARK, ofPlaces));
@@ -133,22 +147,32 @@ export async function writeBundle(
   }
   const file = join(directory, `${bundle.sha256}.mjs`);
   await writeFile(file, bundle.code);
-
-  if (ofPackages.startsWith(PACKAGES_MARK)) await prepareDriver(dirname(path), file, bundle);
   return { file, bundle };
 }
 
 /** A driver runs parts of its module itself, so it needs the places and hooks of an executor. */
-async function prepareDriver(sandbox: string, file: string, { packages, onDemand, code }: Bundled): Promise<void> {
+async function prepareDriver(
+  sandbox: string,
+  file: string,
+  { packages, onDemand, code }: Bundled,
+  stored: StoredProject | undefined,
+): Promise<void> {
   const ownFolder = join(sandbox, OWN_FOLDER);
-  const usesCopies = differingFiles(ownFolder, packages.ownFiles).length > 0;
+  const usesCopies = needsCopies(ownFolder, packages.ownFiles, stored?.list.roots);
   const places = useSentPlaces(sandbox, ownFolder, packages, { usesCopies, isDriver: true });
-  if (onDemand === undefined || packages.ownFiles.length === 0) return;
+  const needsHooks = onDemand !== undefined && (packages.ownFiles.length > 0 || stored !== undefined);
+  if (stored === undefined && !needsHooks) return;
 
-  const root = dirname(file);
+  // A driver has the packages beside its module.
+  const linked = stored?.list.packages.map(([folder, place]) => [folder, join(sandbox, place)] as const) ?? [];
+  const project = stored && { roots: stored.list.roots, packages: linked };
+  const settings = { ...places, ...ownSettings(dirname(file)), project };
+  guardProject(settings, { applies: () => inModule.getStore() === true, ask: (question) => stored!.answer(question) });
+  if (!needsHooks) return;
+
   const index = { ...onDemand.index, names: [] };
-  for (const { name, content } of await hookEntries({ index })) await writeFile(join(root, name), content!);
-  useHooks({ ...places, root }, file, bodyOf(code));
+  for (const { name, content } of await hookEntries({ index })) await writeFile(join(settings.root, name), content!);
+  useHooks(settings, file, bodyOf(code));
 }
 
 /** The hooks are CommonJS, for `--require`. `--import` would change how Node loads a program, and old versions reject it. */
@@ -347,10 +371,13 @@ const REQUIRE_FOR_CJS =
 /** Begins the line of `asModule` that has `SentPackages.placedModules`. */
 const PLACES_MARK = '//# metePlaces=';
 
-/** Where `asModule` has its two marks. */
-function lastLinesOf(path: string): [string, string] {
+/** Begins the line that has a `ProjectList`, or none. */
+const PROJECT_MARK = '//# meteProject=';
+
+/** Where `asModule` has its three marks. */
+function lastLinesOf(path: string): [string, string, string] {
   const lines = statSync(path).isFile() ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
-  return [lines.at(-3) ?? '', lines.at(-2) ?? ''];
+  return [lines.at(-4) ?? '', lines.at(-3) ?? '', lines.at(-2) ?? ''];
 }
 
 function listAfter<T>(mark: string, line: string): T[] {
@@ -378,12 +405,16 @@ export function bodyOf(code: Uint8Array): string {
 }
 
 /** A bundle as a module that can be bundled again, with its source map. */
-export function asModule({ code, map, folders, packages }: ModuleBundle): string {
+export function asModule({ code, map, folders, packages }: ModuleBundle, project: ProjectList | null): string {
   const body = bodyOf(code);
   const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
   const sources = parsed.sources.map((source) => pathToFileURL(resolve(source)).href);
   const inline = Buffer.from(JSON.stringify({ ...parsed, sources })).toString('base64');
-  const marks = [PLACES_MARK + JSON.stringify(packages.placedModules), PACKAGES_MARK + JSON.stringify([...folders])];
+  const marks = [
+    PROJECT_MARK + JSON.stringify(project === null ? [] : [project]),
+    PLACES_MARK + JSON.stringify(packages.placedModules),
+    PACKAGES_MARK + JSON.stringify([...folders]),
+  ];
   return [body, ...marks, `//# sourceMappingURL=data:application/json;base64,${inline}`, ''].join('\n');
 }
 

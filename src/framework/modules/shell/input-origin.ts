@@ -43,7 +43,7 @@ const FILE_ACCESS = [
 ];
 
 /** The code of packages outside the bundle is unknown, so they count, too. */
-function canOpenFiles({ code, folders }: Bundled): boolean {
+export function canOpenFiles({ code, folders }: Bundled): boolean {
   const text = bodyOf(code);
   return folders.size > 0 || FILE_ACCESS.some((pattern) => pattern.test(text));
 }

@@ -1,13 +1,9 @@
-/** Says how code gets a file that it lacks on its agent. */
-import { existsSync, readFileSync } from 'node:fs';
+/** Says how code gets a file that it lacks where project-files.ts does not decide: in programs, or if the file is ignored. */
+import { existsSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { types } from 'node:util';
-import { orElse } from '../../../base/or-else.js';
 import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
-import { fingerprintOf } from '../worker/file-watch.js';
-import type { FileNotice } from '../worker/notices.js';
 import { OWN_FOLDER } from '../worker/sent-code.js';
-import { secretIn } from './package-files.js';
 import type { SentFiles } from './sent-files.js';
 
 const SANDBOX = /^(?:.*\/executors\/[^/]+\/runs\/[^/]+|\/proc\/self\/cwd)\//;
@@ -16,22 +12,6 @@ const MISSING_MODULE = /^Cannot find module '([./][^']*)'/;
 /** How shells, programs and native libraries say that a path does not exist. */
 const LACKS_PATH =
   /no such file|can't cd|file is missing|does not exist|(?:cannot|can't|could not|unable to) (?:open|find|resolve|access)/i;
-const VARIABLE = /^\s*(?:export\s+)?([\w.-]+)\s*=/gm;
-
-/** The time of a file may be this much older than its change. */
-const FILE_CLOCK_LAG_MS = 50;
-
-const reportedFiles = new Set<string>();
-/** Whether code has used a folder that its agent has only as a copy. */
-let hasCopiedFolders = false;
-
-/** How a user passes values and files, as a warning says it. */
-interface Fixes {
-  readonly values: string;
-  readonly files: string;
-}
-
-export const MODULE_FIXES: Fixes = { values: 'as options', files: '--file before the module' };
 
 export interface FileOption {
   /** As an error names it. */
@@ -60,19 +40,10 @@ function fileHintOf(error: unknown, { name, sent }: FileOption): string | null {
   if (!types.isNativeError(error)) return null;
 
   const { code, message, path: opened } = error as NodeJS.ErrnoException;
-  const secret = secretIn(String(message));
-  if (secret !== undefined)
-    return `it may hold credentials, so it stays at home unless you send ${secret} with ${name}`;
-
   const isModule = code === 'MODULE_NOT_FOUND' || code === 'ERR_MODULE_NOT_FOUND';
   const ofFile = code === 'ENOENT' && typeof opened === 'string' ? opened : pathInText(String(message));
   const path = isModule ? MISSING_MODULE.exec(message)?.[1] : ofFile;
-  if (!isModule && path === undefined) {
-    const mayMissCopy = hasCopiedFolders && LACKS_PATH.test(String(message));
-    return mayMissCopy
-      ? `if a program or native code uses the folder of one of your scripts, send it with ${name}`
-      : null;
-  }
+  if (!isModule && path === undefined) return null;
 
   const original = path === undefined ? '' : originalOf(path, sent?.directory ?? process.cwd());
   const candidates = isModule ? ['', '.js', '.json'].map((extension) => original + extension) : [original];
@@ -83,37 +54,6 @@ function fileHintOf(error: unknown, { name, sent }: FileOption): string | null {
 
   const hint = `if this is one of your files, send it with ${name}, also if .meteignore names it`;
   return isModule || existsSync(original) ? hint : null;
-}
-
-/** The `.env` of this machine that code has missed; undefined if there is none, or the thread has all its variables. */
-function missedEnvFile(notice: Extract<FileNotice, { kind: 'missing-env' }>): string | undefined {
-  const candidates = [originalOf(notice.path, process.cwd()), resolve(notice.fromWorkingDirectory)];
-  const path = candidates.find((one) => existsSync(one));
-
-  const text = orElse(() => readFileSync(path ?? '', 'utf8'), '');
-  return [...text.matchAll(VARIABLE)].every(([, name]) => notice.variables.includes(name!)) ? undefined : path;
-}
-
-/** Warns once for each file. */
-export function reportFile(notice: FileNotice, { values, files }: Fixes, warn: (text: string) => void): void {
-  const warnOnce = (path: string, text: string): void => {
-    if (!reportedFiles.has(path)) warn(text);
-    reportedFiles.add(path);
-  };
-
-  if (notice.kind === 'copied-folder') {
-    hasCopiedFolders = true;
-  } else if (notice.kind === 'missing-env') {
-    const path = missedEnvFile(notice);
-    const reason = `code on an agent looks for ${path}, which is not sent, because it may hold credentials`;
-    if (path !== undefined) warnOnce(path, `${reason}; pass its values ${values}, or send it with ${files}`);
-  } else {
-    // On a shared disk, the file may have changed since the agent read it.
-    const { path, fingerprint, readMs } = notice;
-    const own = orElse(() => fingerprintOf(path, readMs - FILE_CLOCK_LAG_MS), '');
-    const reason = `code reads an agent's own ${path}, which differs from yours`;
-    if (own !== '' && own !== fingerprint) warnOnce(path, `${reason}; to use yours, send it with ${files}`);
-  }
 }
 
 /** Adds the hint to the first line of a text about an error. */

@@ -15,6 +15,7 @@ import type { Route } from '../../../platform/http/router.js';
 import type { InputFile } from '../../../modules/definition.js';
 import { type FileServer, notServed, type ServerPlace, startFileServer } from '../../task/shell/file-server.js';
 import { hashBefore } from './inputs.js';
+import { projectRoute, type ProjectView } from './project-view.js';
 
 /** The largest result of one task. */
 const MAX_RESULT_BYTES = 1024 * 1024 * 1024;
@@ -24,6 +25,7 @@ export interface ModuleServerOptions extends ServerPlace {
   readonly inputs: readonly InputFile[];
   /** Directory for uploaded results. */
   readonly directory: string;
+  readonly project?: ProjectView | undefined;
   /** Whether to accept a result of this task. */
   readonly expects: (taskId: string) => boolean;
 }
@@ -63,6 +65,7 @@ export async function startModuleServer(options: ModuleServerOptions): Promise<M
   const routes: Route[] = [
     { method: 'GET', path: '/blobs/:id', handle: (exchange, { id = '' }) => getCode(exchange, id) },
     { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => getInput(exchange, id) },
+    projectRoute(() => options.project),
     { method: 'PUT', path: '/results/:id', handle: (exchange, { id = '' }) => putResult(exchange, id) },
   ];
   const server = await startFileServer(options, routes, MAX_RESULT_BYTES);

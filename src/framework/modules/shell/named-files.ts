@@ -6,6 +6,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
+import { holdsCredentials } from '../../task/shell/credentials.js';
 import { pathsDownTo, rulesBehindLink } from '../../task/shell/ignore-rules.js';
 import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { nearestPackage } from '../worker/nearest-package.js';
@@ -55,6 +56,11 @@ function filesIn(folder: string, allowedPaths?: readonly string[]): string[] {
   return entries.filter(({ kind }) => kind === 'file').map(({ name }) => name);
 }
 
+/** A match of a computed path may never be loaded, so credentials stay at home. So does a file that cannot be read. */
+function mayTravel(folder: string, name: string): boolean {
+  return orElse(() => !holdsCredentials(folder, join(folder, name)), false);
+}
+
 /** The scripts whose whole name, with its extension, a computed path can spell. `NAME/secrets` spells none. */
 function scriptsSpelledBy(path: string): string[] {
   if (path.endsWith(ANY_NAME)) return ['.js', '.cjs', '.mjs'].map((extension) => path + extension);
@@ -92,7 +98,7 @@ function lateMatchesOf(module: string, request: Request): string[] {
 
   const { prefix, folder, pattern } = computed;
   const names = filesIn(folder).filter((name) => name.endsWith('.json') && pattern.test(prefix + name));
-  return names.map((name) => join(folder, name));
+  return names.filter((name) => mayTravel(folder, name)).map((name) => join(folder, name));
 }
 
 /** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
@@ -111,7 +117,8 @@ export function matchesOf(module: string, request: Request): string[] {
   const takesData = isSpecific && !SCRIPT.test(request.at(-1)!) && !staysAtHome(folder, true, module);
   const data = takesData ? filesIn(folder).filter((name) => dataName.test(name)) : [];
 
-  return [...scripts, ...data].map((name) => prefix + name).filter((name) => pattern.test(name));
+  const matches = [...scripts, ...data].filter((name) => pattern.test(prefix + name) && mayTravel(folder, name));
+  return matches.map((name) => prefix + name);
 }
 
 export class NamedFiles {

@@ -9,24 +9,9 @@ import { packageOf } from './package-folders.js';
 /** The paths of the files that have stayed at home, by their names among the packages. */
 const secrets = new Map<string, string>();
 
-/** Loaders such as dotenv ignore a missing file, so its absence would change results without a word. */
-function reportSecret({ name, path }: TreeEntry): void {
-  const isKnown = [...secrets.values()].includes(path);
-  secrets.set(name, path);
-  if (isKnown) return;
-
-  const hint = 'if your code needs it, send it with "files" or --file; else name it in .meteignore';
-  process.emitWarning(`${JSON.stringify(path)} is not sent, because it may hold credentials; ${hint}`, 'MeteWarning');
-}
-
 /** Whether `filesOfPackage` has left out credentials at a place. */
 export function hasSecrets(place: string): boolean {
   return [...secrets.keys()].some((name) => name.startsWith(`${place}/`));
-}
-
-/** The path of a file that has stayed at home, if a text from an agent names it. */
-export function secretIn(text: string): string | undefined {
-  return [...secrets].find(([name]) => text.includes(`${PACKAGES_FOLDER}/${name}`))?.[1];
 }
 
 /** `place`: its path, which begins with `node_modules/`. Throws MeteError INVALID_ARGUMENT. */
@@ -44,7 +29,7 @@ export function* filesOfPackage(folder: string, place: string): Generator<TreeEn
     for (const entry of walk.entriesOf(folder, place)) {
       if (entry.kind !== 'file') continue;
 
-      if (isLinked && holdsCredentials(folder, entry.path)) reportSecret(entry);
+      if (isLinked && holdsCredentials(folder, entry.path)) secrets.set(entry.name, entry.path);
       else yield entry;
     }
   } catch (cause) {

@@ -10,8 +10,8 @@ import type { FileServer, SharedFiles } from '../../task/shell/file-server.js';
 import { END_OF_ARCHIVE, tarEntry } from '../../task/shell/tar-stream.js';
 import { generatedEntry } from '../../task/shell/tree-entry.js';
 import type { ClientAddress } from '../worker/client-address.js';
-import { frameReader, writeFrames } from '../worker/frames.js';
-import { FAILURE_ENTRY, INSTALLED_ENTRY, platformName, Question, type Wanted } from '../worker/sent-code.js';
+import { frameReader } from '../worker/frames.js';
+import { FAILURE_ENTRY, INSTALLED_ENTRY, platformName, type Wanted } from '../worker/sent-code.js';
 import type { OnDemand, Placed } from './bundle-packages.js';
 import { hookEntries } from './bundle.js';
 import { forExecutors } from './package-files.js';
@@ -63,14 +63,10 @@ export class PackageServer {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  /** A thread sends one `Question`. It notices the failure of an archive by the missing last entry. */
+  /** A thread sends one frame with a `Wanted`. It notices the failure of an archive by the missing last entry. */
   private accept(socket: Socket, onDemand: OnDemand): void {
-    const read = frameReader((type, _number, request) => {
-      if (type === Question.WANTED)
-        return void pipeline(archiveOf(onDemand, request), socket).catch(() => socket.destroy());
-
-      const times = onDemand.changeTimesOf(parseLimitedJson(request.toString(), MAX_VALUES.item) as string[]);
-      writeFrames(socket, [[type, 0, Buffer.from(JSON.stringify(times))]], () => socket.end());
+    const read = frameReader((_type, _number, request) => {
+      pipeline(archiveOf(onDemand, request), socket).catch(() => socket.destroy());
     });
 
     this.sockets.add(socket);

@@ -1,8 +1,9 @@
 /** The settings of this process on which the results of its code depend, and the variables that take them to agents. */
 import { readlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { defined } from '../../../base/defined.js';
 import { orElse } from '../../../base/or-else.js';
-import { CALLER_ZONE_VARIABLE } from '../../../protocol/job-identity.js';
+import { CALLER_PREFIX, LOCALE_VARIABLES } from '../../../protocol/job-identity.js';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -19,15 +20,24 @@ function findZone(variable: string | undefined): string | undefined {
   return zone === 'Etc/Unknown' ? undefined : zone;
 }
 
-/** The time zone that this process has now; undefined if it has no name. */
-export function currentZone(): string | undefined {
-  const variable = process.env['TZ'];
-  if (!zones.has(variable)) zones.set(variable, findZone(variable));
-  return zones.get(variable);
+/** Elsewhere than on Linux, a process without variables has the locale of its system. */
+function defaultLocale(): string {
+  return process.platform === 'linux' ? 'C' : Intl.DateTimeFormat().resolvedOptions().locale.replace('-', '_');
 }
 
-export function withZone(env: Variables | undefined, zone = currentZone()): Variables {
-  return zone === undefined ? { ...env } : { ...env, [CALLER_ZONE_VARIABLE]: zone };
+/** Node has read it at its start. Without one, the locale of an agent would apply. */
+const LOCALE: Variables = {
+  [`${CALLER_PREFIX}LANG`]: process.env['LANG'] || `${defaultLocale()}.UTF-8`,
+  ...Object.fromEntries(
+    LOCALE_VARIABLES.flatMap((name) => (process.env[name] ? [[CALLER_PREFIX + name, process.env[name]]] : [])),
+  ),
+};
+
+/** The variables that give code on agents the time zone, the NODE_ENV and the locale that this process has now. */
+export function currentSettings(): Variables {
+  const { TZ, NODE_ENV } = process.env;
+  if (!zones.has(TZ)) zones.set(TZ, findZone(TZ));
+  return { ...LOCALE, ...defined({ METE_CALLER_TZ: zones.get(TZ), METE_CALLER_NODE_ENV: NODE_ENV }) };
 }
 
 function nodeFlags(): string[] {

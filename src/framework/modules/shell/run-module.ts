@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
 import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { frameworkUser } from '../../../base/own-user.js';
@@ -31,20 +32,22 @@ import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../driver/core/
 import type { ClientOptions } from '../../task/shell/run-one-task.js';
 import { createModule, type ModuleConfig, type ModuleProgress, type ModuleState } from '../core/module-state.js';
 import { type Transport, withTls } from '../../../platform/transport/transport.js';
-import { bundleModule, type ModuleBundle } from './bundle.js';
+import { builtInModules, bundleModule, type ModuleBundle } from './bundle.js';
 import { type InputOrigin, linkCopies, withOrigin } from './input-origin.js';
 import { gatherInputs } from './inputs.js';
 import { type ModuleOutcome, threwError } from './module-outcome.js';
 import { executeModule } from './drive-module.js';
 import { type ModuleServer, startModuleServer } from './module-server.js';
 import type { RunnerPiece } from '../worker/module-wire.js';
-import type { ClientAddress } from '../worker/client-address.js';
+import type { CodeOrigin } from '../worker/load-code.js';
+import { faultError } from '../worker/project-guard.js';
 import { ownPlaceVariables, placeVariables } from '../worker/sent-places.js';
 import { encodeValue } from '../worker/values.js';
 import { errorDetails, inputDetails } from './failure-details.js';
-import { MODULE_FIXES, withFileHint } from './missing-file.js';
+import { withFileHint } from './missing-file.js';
 import { PackageServer } from './package-server.js';
-import { withConditions, withZone } from './program-settings.js';
+import { currentSettings, withConditions } from './program-settings.js';
+import { LiveProject, projectAt, type ProjectFacts, type ProjectView } from './project-view.js';
 import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
 import { filesOfModule, isCarried, type SentFiles } from './sent-files.js';
 import { thrownText } from './stack-mapper.js';
@@ -61,6 +64,8 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly inputs?: readonly string[];
   /** Files and folders for the working directory of its tasks. */
   readonly files?: readonly string[];
+  /** This process is a driver, so the files around it are not the user's project. */
+  readonly isDriver?: boolean;
   /** Of inputs that are copies from another machine. */
   readonly inputOrigin?: InputOrigin;
   /** Gets warnings about inputs that `.meteignore` names. Absent: its rules do not apply. */
@@ -137,8 +142,10 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const work = splitWork(bundle, shown, options);
     let state: ModuleState | null = null;
     const code = codeForAgents(runner, bundle);
+    const [view, facts] = projectOf(given, bundle) ?? [];
     server = await startModuleServer({
       ...place,
+      project: view,
       onUpgrade: (path) => links.onUpgrade(path) ?? packages.onUpgrade(path),
       code,
       inputs,
@@ -154,7 +161,8 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const { uris: ofPackages, source } = await packages.share(server, bundle);
     const uris = [...ofPackages, ...(await server.share(files?.entries ?? [])).uris];
     const env = executorVariables(given, bundle, files);
-    const encode = taskEncoder({ job, options, limits }, work, inputs, server, links, source);
+    const origin = defined({ source, project: facts && projectAt(server, facts) });
+    const encode = taskEncoder({ job, options, limits }, work, inputs, server, links, origin);
     state = createModule({
       scheduler: {
         frameworkInfo: frameworkInfo(given, module, task),
@@ -194,12 +202,24 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
   }
 }
 
+/** Null: the module is built in, or its job has no list of the project. */
+function projectOf(
+  { module, isDriver }: RunModuleOptions,
+  { stored, packages }: ModuleBundle,
+): readonly [ProjectView, ProjectFacts] | null {
+  if (stored !== undefined) return [stored, { roots: stored.list.roots, packages: stored.list.packages }];
+  if (isDriver === true || builtInModules().includes(module)) return null;
+
+  const project = new LiveProject();
+  return [project, project.add(packages, resolve(module))];
+}
+
 function executorVariables(
   { task, files: paths = [] }: RunModuleOptions,
   { packages }: ModuleBundle,
   files: SentFiles | undefined,
 ): Readonly<Record<string, string>> {
-  const env = withZone(packages.key === '' ? task?.env : withConditions(task?.env));
+  const env = { ...(packages.key === '' ? task?.env : withConditions(task?.env)), ...currentSettings() };
   if (files === undefined) return env;
   return { ...env, ...(isCarried(paths) ? ownPlaceVariables() : placeVariables(files, packages)) };
 }
@@ -283,13 +303,13 @@ function taskEncoder(
   inputs: readonly InputFile[],
   server: ModuleServer,
   links: RunnerLinks,
-  source: ClientAddress | undefined,
+  origin: CodeOrigin,
 ): ModuleConfig['encodeTask'] {
   const { codeUrl } = server;
   const addresses = {
     url: new URL(links.path, codeUrl).href,
     ca: pinOptions(codeUrl).ca,
-    ...defined({ source }),
+    ...origin,
   };
   const urlOf = ({ index, compression, encoding }: InputFile): string => {
     const compressed = work.decompress === true ? compression : undefined;
@@ -313,9 +333,13 @@ function failureDescriber(
   sent: SentFiles | undefined,
 ): NonNullable<ModuleConfig['describeFailure']> {
   return (message, { from, to }, taskId) => {
-    const { thrown, input = -1 } = links.takeFailure(taskId) ?? {};
+    const { thrown, fault, input = -1 } = links.takeFailure(taskId) ?? {};
+    if (fault !== undefined) return faultError(fault).message;
+
     const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
     const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];
-    return [withFileHint(mapStack(message), thrown, { name: MODULE_FIXES.files, sent }), ...details].join('\n  ');
+    return [withFileHint(mapStack(message), thrown, { name: '--file before the module', sent }), ...details].join(
+      '\n  ',
+    );
   };
 }

@@ -3,12 +3,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { frameReader, writeFrames } from '../worker/frames.js';
 import { type RunFailure, RunnerFrame } from '../worker/module-wire.js';
-import type { FileNotice } from '../worker/notices.js';
 import { STREAMS } from '../worker/output.js';
 import type { SentCode } from '../worker/sent-code.js';
 import { decodeValue } from '../worker/values.js';
 import { type Bundled, bundleWorker } from './bundle.js';
-import { MODULE_FIXES, reportFile } from './missing-file.js';
 
 export type OnOutput = (stream: (typeof STREAMS)[number], bytes: Uint8Array) => void;
 
@@ -68,10 +66,6 @@ export class RunnerLinks {
 
     const read = frameReader((type, number, body) => {
       if (type === RunnerFrame.OUTPUT) return write(number, body);
-      if (type === RunnerFrame.FILE_NOTICE) {
-        const warn = (text: string): void => this.onOutput('stderr', Buffer.from(`mete: warning: ${text}\n`));
-        return reportFile(decodeValue(body) as FileNotice, MODULE_FIXES, warn);
-      }
       if (type === RunnerFrame.FAILURE) {
         const failure = decodeValue(body) as RunFailure;
         this.failures.set(failure.taskId, failure);

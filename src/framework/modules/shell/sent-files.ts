@@ -34,12 +34,11 @@ function aliasesOf(given: string): Set<string> {
   return new Set([path, inRealFolder, statSync(path).isDirectory() ? realpathSync(path) : path]);
 }
 
-/** The file that says where the paths are on this machine; none if the sandbox has all as they are below `originOf`. */
+/** The file that says where the paths are on this machine. */
 export function pathsFile(paths: readonly string[]): TreeEntry[] {
-  const origin = originOf(paths);
-  const all = paths.flatMap((given) => [...aliasesOf(given)].map((path) => ({ path, name: nameInSandbox(given) })));
-  if (all.every(({ path, name }) => join(origin, name) === path)) return [];
+  if (paths.length === 0) return [];
 
+  const all = paths.flatMap((given) => [...aliasesOf(given)].map((path) => ({ path, name: nameInSandbox(given) })));
   const sent: SentPaths = all.map(({ path, name }) => [portableOf(path), name]);
   return [generatedEntry(PATHS_FILE, JSON.stringify(sent))];
 }

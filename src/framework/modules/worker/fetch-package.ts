@@ -19,10 +19,9 @@ import { addSentFiles } from './link-trees.js';
 import { installationsOf, useInstallations } from './load-code.js';
 import {
   FAILURE_ENTRY,
-  type HookSettings,
+  type ThreadSettings,
   INSTALLED_ENTRY,
   OWN_FOLDER,
-  Question,
   type SentPackages,
   type Wanted,
 } from './sent-code.js';
@@ -58,12 +57,12 @@ function moveUnlessPresent(from: string, to: string): void {
 }
 
 /** A package appears in `root` whole, and after its dependencies. */
-export async function fetchInto({ root, address, sentPaths }: HookSettings, wanted: Wanted): Promise<void> {
+export async function fetchInto({ root, address, sentPaths }: ThreadSettings, wanted: Wanted): Promise<void> {
   const socket = await connectTo(address!, NO_TIMEOUT);
   const folder = mkdtempSync(join(root, 'fetch-'));
 
   try {
-    writeFrames(socket, [[Question.WANTED, 0, Buffer.from(JSON.stringify(wanted))]]);
+    writeFrames(socket, [[0, 0, Buffer.from(JSON.stringify(wanted))]]);
     const names = await unpack(socket, folder);
     if (names.at(-1) === FAILURE_ENTRY) throw new Error(readFileSync(join(folder, FAILURE_ENTRY), 'utf8'));
     if (names.at(-1) !== INSTALLED_ENTRY) throw new Error('the client has ended, or cannot read it');

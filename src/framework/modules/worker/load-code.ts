@@ -2,16 +2,27 @@
  * Loads a bundle in a worker thread. The bundle gets a folder in the sandbox, with a link in node_modules for each
  * package that was left out of it, so Node resolves these as usual.
  */
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import type { ClientAddress } from './client-address.js';
-import { NAMES_ENV_FILE, watchFiles } from './file-watch.js';
-import { addSentFiles } from './link-trees.js';
+import { addSentFiles, isBelow } from './link-trees.js';
 import { useOriginalTexts } from './original-texts.js';
-import { needsCopies } from './real-or-copies.js';
+import { guardProject, type GuardOwner } from './project-guard.js';
+import { identityOf, isSameFolder, type Project } from './project-wire.js';
+import { deviceOf } from './project-places.js';
 import { withRealPaths } from './real-paths.js';
 import {
   type InstalledPackage,
@@ -22,7 +33,7 @@ import {
   type SentPackages,
 } from './sent-code.js';
 import { currentSandbox, useSentPlaces } from './sent-places.js';
-import { useHooks } from './use-hooks.js';
+import { ownSettings, useHooks } from './use-hooks.js';
 
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
@@ -97,7 +108,7 @@ function placePackages(sandbox: string, packages: SentPackages): string {
     addFallback(join(root, 'node_modules'));
   }
 
-  const folder = mkdtempSync(join(root, 'code-'));
+  const folder = mkdtempSync(join(root, '.mete-code-'));
   for (const path of paths) {
     const target = own.has(path) ? own.get(path) : join(root, path);
     if (target !== undefined) linkPackage(join(folder, path), target);
@@ -105,26 +116,52 @@ function placePackages(sandbox: string, packages: SentPackages): string {
   return folder;
 }
 
+/**
+ * Whether the sent copies of own files must replace the agent's. On a shared disk they must not, even if the bytes
+ * differ: a call may have rewritten a file.
+ */
+export function needsCopies(ownFolder: string, paths: readonly string[], roots: Project['roots'] = []): boolean {
+  const isShared = (path: string): boolean =>
+    roots.some((root) => {
+      const own = isBelow(root.path, path) ? identityOf(root.path) : undefined;
+      return own !== undefined && isSameFolder(own, root) && own.device === deviceOf(path);
+    });
+  const isSame = (path: string): boolean =>
+    orElse(() => readFileSync(path).equals(readFileSync(ownFolder + path)), false);
+  return paths.some((path) => !isSame(path) && !isShared(path));
+}
+
+/** What a thread knows of the client that has sent a bundle. */
+export interface CodeOrigin {
+  /** Where it fetches on demand. */
+  readonly source?: ClientAddress | undefined;
+  readonly project?: Project | undefined;
+}
+
 /** Resolves to the default export of the bundle. */
 export async function loadCode(
   { sha256, bytes, packages }: SentCode,
-  address: ClientAddress | undefined,
-  warn?: (text: string) => void,
+  { source: address, project }: CodeOrigin,
+  owner: GuardOwner,
 ): Promise<unknown> {
-  const sandbox = currentSandbox();
-  const root = join(sandbox, PACKAGES_FOLDER);
-  const usesCopies = await needsCopies(root, packages.ownFiles, address);
-  const folder = withRealPaths(() => placePackages(sandbox, packages));
-  const places = withRealPaths(() => useSentPlaces(sandbox, join(root, OWN_FOLDER), packages, { usesCopies, warn }));
-  withRealPaths(() => addSentFiles(root, packages.incomplete, places.sentPaths));
-  useOriginalTexts();
+  const [folder, file] = withRealPaths(() => {
+    const sandbox = currentSandbox();
+    const root = join(sandbox, PACKAGES_FOLDER);
+    const ownFolder = join(root, OWN_FOLDER);
+    const usesCopies = needsCopies(ownFolder, packages.ownFiles, project?.roots);
+    const placed = placePackages(sandbox, packages);
+    const places = useSentPlaces(sandbox, ownFolder, packages, { usesCopies });
+    addSentFiles(root, packages.incomplete, places.sentPaths);
+    useOriginalTexts();
 
-  const file = join(folder, `${sha256}.mjs`);
-  writeFileSync(file, bytes!);
+    const written = join(placed, `${sha256}.mjs`);
+    writeFileSync(written, bytes!);
 
-  const code = Buffer.from(bytes!).toString();
-  if (address !== undefined) useHooks({ ...places, root, address }, file, code);
-  watchFiles(places.codeFolders, packages.key !== '' || NAMES_ENV_FILE.test(code));
+    const settings = { ...places, ...ownSettings(root), address, project };
+    if (project !== undefined || address !== undefined) guardProject(settings, owner);
+    if (address !== undefined) useHooks(settings, written, Buffer.from(bytes!).toString());
+    return [placed, written];
+  });
 
   try {
     return ((await import(pathToFileURL(file).href)) as { default: unknown }).default;

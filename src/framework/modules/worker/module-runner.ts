@@ -11,8 +11,9 @@ import { type ClientAddress, connectTo } from './client-address.js';
 import { frameReader, type SentFrame, writeFrames } from './frames.js';
 import { loadCode } from './load-code.js';
 import { type RunFailure, RunnerFrame, type RunnerPart, type RunnerPiece } from './module-wire.js';
-import { FILE_NOTICES } from './notices.js';
 import { forwardOutput } from './output.js';
+import { forgetAnswers, type GuardOwner, takeFault } from './project-guard.js';
+import { withRealPaths } from './real-paths.js';
 import type { SentCode } from './sent-code.js';
 import { decodeValue, encodeValue } from './values.js';
 
@@ -63,6 +64,12 @@ class Channel {
 /** By URL. */
 const channels = new Map<string, Channel>();
 let loading: Promise<unknown> | undefined;
+/** It fails all later pieces of this thread, too, since the module may have kept what it has made of the file. */
+let fault: string | null = null;
+/** Ends the running piece for a fault; null between pieces, when the executor opens their inputs. */
+let interrupt: (() => void) | null = null;
+
+const OWNER: GuardOwner = { applies: () => interrupt !== null, onFault: () => interrupt?.() };
 
 async function channelTo(address: ClientAddress): Promise<Channel> {
   const known = channels.get(address.url);
@@ -73,9 +80,9 @@ async function channelTo(address: ClientAddress): Promise<Channel> {
   return channel;
 }
 
-async function loadModule({ source }: RunnerPiece): Promise<AnyModule> {
+async function loadModule(piece: RunnerPiece): Promise<AnyModule> {
   try {
-    return (await (loading ??= loadCode(METE_MODULE_CODE, source))) as AnyModule;
+    return (await (loading ??= loadCode(METE_MODULE_CODE, piece, OWNER))) as AnyModule;
   } catch (error) {
     loading = undefined;
     throw error;
@@ -85,9 +92,16 @@ async function loadModule({ source }: RunnerPiece): Promise<AnyModule> {
 /** Executors reuse the buffer of a read. So each chunk is copied, unless the module says that it keeps none. */
 function safeContext(context: RunContext<never>, onRead: (input: number) => void): RunContext<never> {
   function* chunksOf(input: number, chunks: Iterable<Uint8Array>, reuse: boolean): Generator<Uint8Array> {
-    for (const chunk of chunks) {
-      onRead(input);
-      yield reuse ? chunk : new Uint8Array(chunk);
+    // The executor may open the input again, and checks by itself that it is the caller's.
+    const all = chunks[Symbol.iterator]();
+    const next = (): IteratorResult<Uint8Array> => withRealPaths(() => all.next());
+    try {
+      for (let chunk = next(); chunk.done !== true; chunk = next()) {
+        onRead(input);
+        yield reuse ? chunk.value : new Uint8Array(chunk.value);
+      }
+    } finally {
+      all.return?.();
     }
   }
 
@@ -99,7 +113,11 @@ function safeContext(context: RunContext<never>, onRead: (input: number) => void
     },
     read: (input, from, to, options) => {
       onRead(input);
-      return chunksOf(input, context.read(input, from, to), options?.reuse === true);
+      return chunksOf(
+        input,
+        withRealPaths(() => context.read(input, from, to)),
+        options?.reuse === true,
+      );
     },
   };
 }
@@ -108,10 +126,13 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   const startMs = performance.now();
   const channel = await channelTo(piece);
   let input: number | undefined;
-  const notices = FILE_NOTICES.subscribe((one) => channel.send([RunnerFrame.FILE_NOTICE, 0, encodeValue(one, 'file')]));
-  process.on('exit', notices.flush);
 
-  try {
+  const reportFault = (): boolean => {
+    fault ??= takeFault();
+    if (fault !== null) channel.send([RunnerFrame.FAILURE, 0, encodeValue({ taskId: piece.taskId, fault }, 'error')]);
+    return fault !== null;
+  };
+  const work = async (): Promise<RunnerPart> => {
     const module = await loadModule(piece);
     const setupMs = performance.now() - startMs;
     const part = await module.run(
@@ -119,17 +140,29 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
       safeContext(context, (index) => (input = index)),
     );
     return { value: encodeValue(part, 'result'), setupMs };
+  };
+
+  forgetAnswers();
+  process.on('exit', reportFault);
+  try {
+    const part = await new Promise<RunnerPart | null>((done, fail) => {
+      interrupt = () => done(null);
+      if (fault === null) work().then(done, fail);
+      else interrupt();
+    });
+    if (part === null || (fault ??= takeFault()) !== null) throw new Error('a file was not sent');
+    return part;
   } catch (thrown) {
     const failure: RunFailure = { taskId: piece.taskId, input };
     const whole = orElse(() => encodeValue({ ...failure, thrown }, 'error'), null);
-    channel.send([RunnerFrame.FAILURE, 0, whole ?? encodeValue(failure, 'error')]);
+    if (!reportFault()) channel.send([RunnerFrame.FAILURE, 0, whole ?? encodeValue(failure, 'error')]);
 
     // The executor does not know this bundle's class, and would report the frames of mete.
     if (thrown instanceof MeteError) thrown.stack = thrown.message;
     throw thrown;
   } finally {
-    process.off('exit', notices.flush);
-    notices.end();
+    interrupt = null;
+    process.off('exit', reportFault);
     await channel.flush();
   }
 }

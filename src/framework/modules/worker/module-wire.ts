@@ -1,11 +1,10 @@
 /** What a framework and the runner of its module (module-runner.ts) exchange. Both have the same version. */
 import type { ClientAddress } from './client-address.js';
+import type { CodeOrigin } from './load-code.js';
 
 /** The piece of a task, as executors see it. */
-export interface RunnerPiece extends ClientAddress {
+export interface RunnerPiece extends ClientAddress, CodeOrigin {
   readonly taskId: string;
-  /** Where the thread fetches on demand. */
-  readonly source?: ClientAddress;
   /** The module's piece, encoded as values.ts does. */
   readonly value: Uint8Array;
 }
@@ -25,8 +24,6 @@ export const RunnerFrame = {
   FAILURE: 1,
   /** The framework responds with the same frame, so it has all frames before it. */
   SYNC: 2,
-  /** A `FileNotice`. */
-  FILE_NOTICE: 3,
 } as const;
 
 /** What the status of a failed task cannot carry. */
@@ -34,6 +31,8 @@ export interface RunFailure {
   readonly taskId: string;
   /** Absent if it cannot be sent. */
   readonly thrown?: unknown;
+  /** Why the rule of project-files.ts fails the task, whatever it has thrown. */
+  readonly fault?: string;
   /** The index of the input that was read last; absent: none. */
   readonly input?: number | undefined;
 }

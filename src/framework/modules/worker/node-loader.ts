@@ -21,6 +21,7 @@ export type ResolveHook = (request: string, context: ImportContext, next: Resolv
 /** Older versions of Node lack the functions for hooks, and no hook of theirs sees a `require.resolve`. */
 export interface Loader {
   _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: ResolveOptions) => string;
+  _load: (request: string, parent?: Module | null, ...more: unknown[]) => unknown;
   _nodeModulePaths(folder: string): string[];
   readonly globalPaths: readonly string[];
   prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };

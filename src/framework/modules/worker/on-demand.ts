@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import threads, { type MessagePort } from 'node:worker_threads';
 import { errorMessage } from '../../../base/errors.js';
-import { FETCH_NOTICES } from './notices.js';
+import { reportWait } from './notices.js';
 import { withRealPaths } from './real-paths.js';
-import { HOOKS_FILE, type HookSettings, INDEX_FILE, type SentIndex, type Wanted } from './sent-code.js';
+import { HOOKS_FILE, type ThreadSettings, INDEX_FILE, type SentIndex, type Wanted } from './sent-code.js';
 
 interface Download {
-  readonly settings: HookSettings;
+  readonly settings: ThreadSettings;
   readonly wanted: Wanted;
   /** Gets the message of an error. */
   readonly port: MessagePort;
@@ -47,7 +47,7 @@ export class OnDemand {
   /** The packages that this thread has not fetched. One that is external may be missing after its fetch, too. */
   private readonly offered: Set<string>;
 
-  constructor(readonly settings: HookSettings) {
+  constructor(readonly settings: ThreadSettings) {
     this.index = JSON.parse(readFileSync(join(settings.root, INDEX_FILE), 'utf8')) as SentIndex;
     this.offered = new Set(this.index.names);
   }
@@ -86,9 +86,9 @@ export class OnDemand {
     new Worker(moduleWith(settings.root, 'await own.download();'), options).unref();
 
     const startMs = performance.now();
-    FETCH_NOTICES.post(null);
+    reportWait(null);
     Atomics.wait(ended, 0, 0);
-    FETCH_NOTICES.post(performance.now() - startMs);
+    reportWait(performance.now() - startMs);
 
     const failure = threads.receiveMessageOnPort(port1);
     if (failure !== undefined) throw new Error(`cannot fetch ${subject}: ${String(failure.message)}`);

@@ -11,12 +11,12 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads from 'node:worker_threads';
 import { pathIn } from './change-arguments.js';
 import { hookFiles } from './file-hooks.js';
-import { watchFiles } from './file-watch.js';
 import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
 import { download, hooksUrl, moduleWith, OnDemand } from './on-demand.js';
+import { guardProject } from './project-guard.js';
 import { withRealPaths } from './real-paths.js';
-import { type HookSettings, packageNameOf, PRELOAD_FILE } from './sent-code.js';
+import { type ThreadSettings, packageNameOf } from './sent-code.js';
 import { SentCopies } from './sent-copies.js';
 import { ENTRY, hookStarts } from './start-hooks.js';
 
@@ -46,14 +46,15 @@ function importedCopy(copies: SentCopies, request: string, parentURL: string): s
   const url = new URL(request, base);
   const path = pathIn(url);
   const found = path === null ? null : copies.find(path, 'load');
+  if (found !== null && found === path) copies.checkLoad(path, true);
   return found === null || found === path ? request : pathToFileURL(found).href + url.search + url.hash;
 }
 
 /** Node's thread for `register` passes only the settings. */
 function importHook(
-  settings: HookSettings,
+  settings: ThreadSettings,
   demand = new OnDemand(settings),
-  copies = new SentCopies(demand),
+  copies = new SentCopies(demand, guardProject(settings).files),
 ): ResolveHook {
   const { root } = settings;
 
@@ -85,7 +86,12 @@ function hookRequire(demand: OnDemand, copies: SentCopies): void {
     }
 
     // The sent manifest resolves such a request.
-    if (request.startsWith('#') && usesCopies && file !== null && existsSync(dirname(ownFolder + file))) {
+    if (
+      request.startsWith('#') &&
+      usesCopies &&
+      file !== null &&
+      withRealPaths(() => existsSync(dirname(ownFolder + file)))
+    ) {
       const copy = Object.assign(new Module(ownFolder + file), { filename: ownFolder + file });
       return resolveFilename(request, copy, isMain, options);
     }
@@ -99,6 +105,20 @@ function hookRequire(demand: OnDemand, copies: SentCopies): void {
       // An environment of its own lacks NODE_PATH.
       if (name === null || !demand.isSent(name)) throw error;
       return resolveFilename(request, parent, isMain, { ...options, paths: [root] });
+    }
+  };
+
+  const load = loader._load.bind(loader);
+  loader._load = (request, parent, ...more) => {
+    let isLoaded = false;
+    try {
+      const exported = load(request, parent, ...more);
+      isLoaded = true;
+      return exported;
+    } finally {
+      // A `catch` would move the place that Node prints for an uncaught error.
+      if (!isLoaded && PATH_REQUEST.test(request))
+        copies.checkLoad(resolve(dirname(parent?.filename ?? '.'), request), false);
     }
   };
 }
@@ -123,14 +143,14 @@ function mainScript(): Script | null {
 }
 
 /** `register` starts another thread, so it waits for the first script that needs it. The result takes main scripts. */
-function registerWhenNeeded(settings: HookSettings): (main: Script | null) => void {
+function registerWhenNeeded(settings: ThreadSettings): (main: Script | null) => void {
   const { root } = settings;
   const hook = moduleWith(root, `export const resolve = own.importHook(${JSON.stringify(settings)});`).href;
   const needsHook = (request: string, importer: string): boolean => !isInstalled(root, request, importer);
 
   let isRegistered = false;
   const check = (script: Script | null): void => {
-    if (isRegistered || (script !== null && !mayImportPackage(...script, needsHook))) return;
+    if (isRegistered || (script !== null && !withRealPaths(() => mayImportPackage(...script, needsHook)))) return;
 
     isRegistered = true;
     loader.register?.(hook);
@@ -144,12 +164,14 @@ function registerWhenNeeded(settings: HookSettings): (main: Script | null) => vo
   return check;
 }
 
-function installHooks(settings: HookSettings): (main: Script | null) => void {
+function installHooks(settings: ThreadSettings): (main: Script | null) => void {
   const demand = new OnDemand(settings);
-  const copies = new SentCopies(demand);
+  const guard = guardProject(settings);
+  const copies = new SentCopies(demand, guard.files);
+  guard.hasOthers = true;
   hookRequire(demand, copies);
   hookFiles(copies);
-  hookStarts(demand, copies, join(settings.root, PRELOAD_FILE));
+  hookStarts(demand, copies);
   syncBuiltinESMExports();
 
   if (loader.registerHooks === undefined) return registerWhenNeeded(settings);
@@ -161,13 +183,12 @@ function installHooks(settings: HookSettings): (main: Script | null) => void {
 let beforeScript: ((main: Script | null) => void) | undefined;
 
 /** The thread of a call passes each of its bundles. Its threads and forks pass none. */
-function install(settings: HookSettings, bundle?: Script): void {
+function install(settings: ThreadSettings, bundle?: Script): void {
   // Node's own thread for `register` also runs preloads.
   if (!threads.isMainThread && threads.parentPort === null) return;
 
   beforeScript ??= installHooks(settings);
   beforeScript(bundle ?? mainScript());
-  if (bundle === undefined && !threads.isMainThread) watchFiles(settings.codeFolders, true);
 }
 
 export default { install, download, importHook };

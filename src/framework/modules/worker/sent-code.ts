@@ -1,6 +1,7 @@
 /** What a client sends to a worker thread so that it can load a bundle: the code, and the packages outside of it. */
 import { pathToFileURL } from 'node:url';
 import type { ClientAddress } from './client-address.js';
+import type { Project } from './project-wire.js';
 
 /** A package that agents may have installed themselves: one with native code, or one that the user has named. */
 export interface InstalledPackage {
@@ -60,8 +61,6 @@ export const OWN_FOLDER = '.mete-own';
 /** In it, if code may load more than the bundle has: the bundle of package-hooks.ts as CommonJS, and its `SentIndex`. */
 export const HOOKS_FILE = 'hooks.cjs';
 export const INDEX_FILE = 'index.json';
-/** Beside them: installs the hooks in a thread or fork. */
-export const PRELOAD_FILE = 'preload.cjs';
 /** The last entry of the archive with a package on demand: `installed`, `incomplete` and `platform`, as JSON. */
 export const INSTALLED_ENTRY = 'installed.json';
 /** In its place if the client has failed: the message of the error. */
@@ -84,14 +83,6 @@ export interface SentIndex {
   readonly ofPrograms: readonly string[];
 }
 
-/** The type of the one frame that a thread sends to the package server. */
-export const Question = {
-  /** A `Wanted`. The response is an archive. */
-  WANTED: 0,
-  /** Paths of own files. The response is one frame with their `OnDemand.changeTimesOf`. */
-  CHANGE_TIMES: 1,
-} as const;
-
 /** What a thread asks the client for: packages by name, and `SentIndex.lateFiles`. */
 export interface Wanted {
   readonly names: readonly string[];
@@ -101,10 +92,10 @@ export interface Wanted {
 /** The places of an executor or driver. */
 export interface HookPlaces {
   readonly ownFolder: string;
-  /** False: the agent has the own files at the same paths (real-or-copies.ts). */
+  /** False: the agent has the own files at the same paths. */
   readonly usesCopies: boolean;
-  /** The folders of the own files and the placed modules on the client, from the longest. */
-  readonly codeFolders: readonly string[];
+  readonly ownFiles: readonly string[];
+  readonly sandbox: string;
   readonly workingDirectory: string;
   /** The folders of the agent that stand for one of the client, from the innermost. */
   readonly folders: readonly (readonly [here: string, there: string])[];
@@ -112,11 +103,19 @@ export interface HookPlaces {
   readonly sentPaths: readonly (readonly [here: string, there: string])[];
 }
 
-export interface HookSettings extends HookPlaces {
+/** What the thread of a call passes on to its own threads and forks. */
+export interface ThreadSettings extends HookPlaces {
   /** The folder that has the hooks and `node_modules`. */
   readonly root: string;
   /** Absent in a driver, which has nothing on demand. */
-  readonly address?: ClientAddress;
+  readonly address?: ClientAddress | undefined;
+  /** Absent for a built-in module, and for one that was stored without a list of its project. */
+  readonly project?: Project | undefined;
+  /** When the executor has started. A file that was written since then is the output of a call. */
+  readonly startedMs: number;
+  /** In the root: the file that installs the hooks in a thread or fork, and the one to which these append their faults. */
+  readonly preload: string;
+  readonly faultsFile: string;
 }
 
 /** The path of a `file:` URL as all platforms can have it below a folder: with slashes, and none at its end. */

@@ -1,19 +1,18 @@
 /**
- * Which file of the sandbox stands for a path that code uses. Modules keep their paths, so nothing that is sent changes a
- * value. Only the use of a path leads to a copy:
+ * Which file of the sandbox stands for a module or package that code uses. Modules keep their paths, so nothing that is
+ * sent changes a value. Only the use of a path leads to a copy:
  *
- * - The user's own files lead to their sent copies (own-copies.ts), unless the agent has them at the same paths.
+ * - The user's own modules lead to their sent copies, unless the agent has them at the same paths.
  * - A package in a `node_modules` of the project leads to the sent package, which is fetched if necessary.
  */
-import { existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import type { OnDemand } from './on-demand.js';
-import { OwnCopies } from './own-copies.js';
+import type { ProjectFiles } from './project-files.js';
+import { statOf } from './project-places.js';
+import type { FileUse as Use } from './project-wire.js';
 import { withRealPaths } from './real-paths.js';
-
-/** `test` needs only the existence of a path. `load` may leave out the extension. `tree` is a recursive `mkdir`. */
-export type Use = 'test' | 'list' | 'read' | 'load' | 'write' | 'tree';
 
 const ENDINGS = ['', '.js', '.json', '.node', '/index.js', '/index.json', '/index.node'];
 /** The group is a package, or a scope alone. */
@@ -32,45 +31,45 @@ function folderAt(path: string): string {
 }
 
 export class SentCopies {
-  /** Null: the own files are the real ones. */
-  readonly own: OwnCopies | null;
   private readonly lateFiles: ReadonlySet<string>;
   /** By path, the late files that this thread has loaded. */
   private readonly loaded = new Map<string, string>();
   private readonly listing: string;
   private isListed = false;
 
-  constructor(private readonly demand: OnDemand) {
+  constructor(
+    private readonly demand: OnDemand,
+    private readonly project: ProjectFiles,
+  ) {
     const { settings, index } = demand;
-    this.own = settings.usesCopies ? new OwnCopies(settings.ownFolder, new Set(index.ownFiles)) : null;
     this.lateFiles = new Set(index.lateFiles);
     this.listing = join(settings.root, LISTING_FOLDER);
   }
 
-  /** False if `find` returns the path as it is, which may be relative. Most paths need only this check. */
-  mayLead(path: string, use: Use): boolean {
-    return use === 'list' || use === 'load' || this.own !== null || path.includes('node_modules');
-  }
-
-  /** `path` is absolute. Throws Error if a fetch fails. */
+  /** `path` is absolute; for `load`, it may lack its extension. Throws Error if a fetch fails. */
   find(path: string, use: Use): string {
-    return withRealPaths(() => this.copyOf(path, use) ?? path);
+    return withRealPaths(() => (use === 'load' ? this.moduleCopy(path) : null) ?? this.inPackages(path, use) ?? path);
   }
 
-  private copyOf(path: string, use: Use): string | null {
-    const { own } = this;
-    if (use === 'write') return own?.findTarget(path) ?? null;
-    if (use === 'tree') return own?.findTree(path) ?? null;
-    if (use === 'load') return this.moduleCopy(path) ?? this.inPackages(path, use);
-    return this.inPackages(path, use) ?? own?.find(path) ?? null;
+  /** A look-up fails nothing, but a load does if the agent lacks a module of the caller. `isImport`: the path is whole. */
+  checkLoad(path: string, isImport: boolean): void {
+    withRealPaths(() => {
+      const candidates = (isImport ? [''] : ENDINGS).map((ending) => path + ending);
+      for (const one of candidates) if (statOf(this.project.find(one, 'load') as string)?.isFile() === true) return;
+    });
   }
 
   private moduleCopy(path: string): string | null {
+    if (path.includes('/node_modules/') && this.project.places.placeOf(path, false) === null) return null;
+
     const original = this.originalOf(path);
     for (const ending of ENDINGS) {
-      const copy = this.own?.find(path + ending) ?? null;
-      if (copy !== null && statSync(copy, { throwIfNoEntry: false })?.isDirectory() !== true) return copy;
-      if (this.lateFiles.has(original + ending)) return this.lateCopy(path + ending, original + ending);
+      const whole = path + ending;
+      const isManifest = basename(whole) === 'package.json' && !this.lateFiles.has(original + ending);
+      const copy = isManifest ? (this.project.find(whole, 'read') as string) : this.project.sentVersionOf(whole);
+      if (copy !== whole && statOf(copy)?.isFile() === true) return copy;
+      if (this.lateFiles.has(original + ending)) return this.lateCopy(whole, original + ending);
+      if (statOf(whole)?.isFile() === true) return null;
     }
     return null;
   }

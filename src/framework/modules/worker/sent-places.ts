@@ -25,7 +25,7 @@ import { shareModules } from './shared-modules.js';
 
 /** Of an executor with files: the URL of the origin, with a slash at its end. */
 const CALLER_VARIABLE = 'METE_CALLER_DIRECTORY';
-/** In a sandbox whose files are not all from that folder: their `SentPaths`, as JSON. */
+/** In a sandbox with files: their `SentPaths`, as JSON. Releases before 0.8.0 leave it out if all are below the origin. */
 export const PATHS_FILE = `${PACKAGES_FOLDER}/paths.json`;
 
 /** The `portablePath` of each path of the option `files`, and its name in the working directory. */
@@ -112,13 +112,13 @@ class SentPlaces {
     return needsMirror ? this.buildMirror() + path : this.workingDirectory + path.slice(origin.length);
   }
 
-  get forHooks(): Omit<HookPlaces, 'codeFolders'> {
-    const { origin, ownFolder, usesCopies, workingDirectory } = this;
+  get forHooks(): Omit<HookPlaces, 'ownFiles'> {
+    const { origin, sandbox, ownFolder, usesCopies, workingDirectory } = this;
     const folders: [string, string][] = [[ownFolder, '']];
     if (origin !== undefined) folders.push([this.mirror, ''], [workingDirectory, origin]);
 
     const sentPaths = this.paths.map(([sent, name]) => [join(workingDirectory, name), sent] as const);
-    return { ownFolder, usesCopies, workingDirectory: process.cwd(), folders, sentPaths };
+    return { sandbox, ownFolder, usesCopies, workingDirectory: process.cwd(), folders, sentPaths };
   }
 
   /** If one of these modules is in the working directory, adds what was sent at the paths by which it knows them. */
@@ -128,16 +128,6 @@ class SentPlaces {
 
     if (workingDirectory === sandbox) this.completeSandbox(origin);
     else this.buildMirror();
-  }
-
-  /** The paths of the option `files` that are beside or above a module which stays, and so sees their originals. */
-  bypassedBy(modules: readonly string[]): SentPaths {
-    const { origin } = this;
-    if (origin === undefined) return [];
-
-    const staying = modules.filter((path) => !isBelow(origin, path) && fs.existsSync(path));
-    const outside = this.paths.filter(([sent]) => !isBelow(origin, sent));
-    return outside.filter(([sent]) => staying.some((path) => isBelow(posix.dirname(sent), path)));
   }
 
   private get mirror(): string {
@@ -193,7 +183,6 @@ class SentPlaces {
 interface PlaceOptions {
   readonly usesCopies: boolean;
   readonly isDriver?: boolean;
-  readonly warn?: ((text: string) => void) | undefined;
 }
 
 /** Defines the functions that bundled files call. All bundles of an executor have the same sent files. */
@@ -201,17 +190,10 @@ export function useSentPlaces(
   sandbox: string,
   ownFolder: string,
   packages: SentPackages,
-  { usesCopies, isDriver = false, warn }: PlaceOptions,
+  { usesCopies, isDriver = false }: PlaceOptions,
 ): HookPlaces {
   const places = new SentPlaces(sandbox, ownFolder, packages, isDriver, usesCopies);
   places.surround(packages.placedModules);
-
-  const [bypassed] = places.bypassedBy(packages.placedModules);
-  if (bypassed !== undefined) {
-    const [path, name] = bypassed;
-    const reason = `the agent has the folder of the function's module, so paths relative to that module lead to ${path}`;
-    warn?.(`${reason}, not to its sent copy; the copy is "${name}" in the working directory`);
-  }
 
   const find = (url: string): string | null => withRealPaths(() => places.find(portablePath(url)));
   const metePlaceOf = (place: Place): Place => {
@@ -228,6 +210,5 @@ export function useSentPlaces(
     return { place: find(url) ?? path, copies: usesCopies ? [ownFolder + path] : [], inPackages };
   }, packages.linked.length > 0);
 
-  const codeFolders = new Set([...packages.ownFiles, ...packages.placedModules].map((path) => posix.dirname(path)));
-  return { ...places.forHooks, codeFolders: [...codeFolders].sort((a, b) => b.length - a.length) };
+  return { ...places.forHooks, ownFiles: packages.ownFiles };
 }

@@ -65,13 +65,22 @@ class Starts {
     const directory = pathIn(options?.cwd);
     const hasHooks = given.includes(this.flags[0]!);
 
-    const withScripts = settings.usesCopies ? given.map((word) => this.withScripts(word, directory)) : given;
-    const words = settings.usesCopies && !hasHooks ? withScripts.map((word) => this.withFolders(word)) : withScripts;
+    const words = settings.usesCopies ? given.map((word) => this.withScripts(word, directory)) : given;
     this.fetchImports(words, hasHooks);
 
-    const copy = directory === null || withRealPaths(() => existsSync(directory)) ? '' : settings.ownFolder + directory;
-    if (copy !== '' && existsSync(copy)) options!.cwd = forOthers(copy);
+    if (directory !== null && this.needsCopyOf(directory, given))
+      options!.cwd = forOthers(settings.ownFolder + directory);
     return words;
+  }
+
+  /** The copy of a folder lacks all but the sent scripts, so a program works in it only if it names one. */
+  private needsCopyOf(folder: string, words: Words): boolean {
+    const { settings, index } = this.demand;
+    const isNamed = (file: string): boolean => words.some((word) => word.includes(basename(file, '.js')));
+    return (
+      index.ownFiles.some(isNamed) &&
+      withRealPaths(() => !existsSync(folder) && existsSync(settings.ownFolder + folder))
+    );
   }
 
   private withScripts(word: string, directory: string | null): string {
@@ -81,7 +90,8 @@ class Starts {
     if (index.ownFiles.includes(path)) return folder + path;
 
     // In a folder that the agent has, a relative name would mean its old script.
-    const base = resolve(directory ?? '', CD.exec(word)?.slice(1).join('') ?? '');
+    const target = CD.exec(word)?.slice(1).join('') ?? '';
+    const base = resolve(directory ?? '', target);
     const isReal = base !== process.cwd() && withRealPaths(() => existsSync(base));
 
     let text = word;
@@ -93,19 +103,9 @@ class Starts {
       const whole = `${PATH_START}(?:${escaped(file)}|${escaped(stem)}${near})(?![^${PATH_ENDS}])`;
       text = text.replace(new RegExp(whole, 'g'), (found) => folder + (found === stem ? stem : file));
     }
-    return text;
-  }
 
-  /** Gives a program without the hooks the files that `fs` uses. */
-  private withFolders(word: string): string {
-    const { ownFolder, codeFolders } = this.demand.settings;
-    // The name of a folder may have spaces.
-    const paths = new RegExp(`${PATH_START}(?:${[...codeFolders, '/'].map(escaped).join('|')})[^${PATH_ENDS}]*`, 'g');
-
-    return word.replace(paths, (path) => {
-      const isCopy = withRealPaths(() => this.copies.own!.isCopyForPrograms(path, codeFolders));
-      return isCopy ? forOthers(ownFolder) + path : path;
-    });
+    const entersCopy = !isReal && target.startsWith('/') && this.needsCopyOf(base, [word]);
+    return entersCopy ? text.replace(CD, (command) => command.replace(target, () => folder + target)) : text;
   }
 
   /** One download replaces many. Without the hooks, a script could not fetch at all. */
@@ -174,8 +174,8 @@ function hookPrograms(starts: Starts, programs: typeof Programs): void {
   }
 }
 
-/** `preload`: the file that installs the hooks. */
-export function hookStarts(demand: OnDemand, copies: SentCopies, preload: string): void {
+export function hookStarts(demand: OnDemand, copies: SentCopies): void {
+  const { preload } = demand.settings;
   const starts = new Starts(demand, copies, preload);
   process.execArgv.push(...starts.flags.filter((flag) => !process.execArgv.includes(flag)));
   hookThreads(starts);

@@ -3,15 +3,23 @@ import { randomUUID } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { HOOKS_FILE, type HookSettings, PRELOAD_FILE } from './sent-code.js';
+import { HOOKS_FILE, type ThreadSettings } from './sent-code.js';
 
 interface Hooks {
-  install(settings: HookSettings, bundle: readonly [file: string, code: string]): void;
+  install(settings: ThreadSettings, bundle: readonly [file: string, code: string]): void;
+}
+
+const THREAD = randomUUID();
+
+/** The settings that differ between the threads of an executor, or that this one finds by itself. */
+export function ownSettings(root: string): Pick<ThreadSettings, 'root' | 'startedMs' | 'preload' | 'faultsFile'> {
+  const startedMs = Date.now() - 1000 * process.uptime();
+  return { root, startedMs, preload: join(root, `preload-${THREAD}.cjs`), faultsFile: join(root, `faults-${THREAD}`) };
 }
 
 /** Call it before a bundle is imported from its `file`. */
-export function useHooks(settings: HookSettings, file: string, code: string): void {
-  const preload = join(settings.root, PRELOAD_FILE);
+export function useHooks(settings: ThreadSettings, file: string, code: string): void {
+  const { preload } = settings;
   const install = `require('./${HOOKS_FILE}').default.install(${JSON.stringify(settings)})`;
 
   // Other threads may be reading the file. A fork may bring a Node that is too old for the hooks.

@@ -22,6 +22,8 @@ export interface FunctionCode extends Pick<
   /** False: it is sent as text. */
   readonly isExport: boolean;
   readonly member: Member;
+  /** The file that defines or exports it. */
+  readonly file: string;
 }
 
 /** By their entry, the bundles of modules with exports. */
@@ -117,7 +119,7 @@ export async function codeOf(code: AnyFunction, external: readonly string[], bun
   const member = isExport
     ? { keys: ['exported', ...source.keys], name: source.mayVary ? code.name : '' }
     : { keys: [], name: '' };
-  return { ...bundle, isExport, member };
+  return { ...bundle, isExport, member, file };
 }
 
 /** The function keeps its line and column, so that errors name them. `used`: columns before it in the first line. */

@@ -1,7 +1,7 @@
 /** Loads the bundle of a function in a worker thread, once. */
 import { types } from 'node:util';
-import type { ClientAddress } from '../../../framework/modules/worker/client-address.js';
-import { loadCode } from '../../../framework/modules/worker/load-code.js';
+import { type CodeOrigin, loadCode } from '../../../framework/modules/worker/load-code.js';
+import { type GuardOwner, takeFault } from '../../../framework/modules/worker/project-guard.js';
 import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
 import type { Failure } from '../leases/lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
@@ -14,15 +14,17 @@ export interface Member {
   readonly name: string;
 }
 
-export interface SentFunction extends SentCode {
+export interface SentFunction extends SentCode, CodeOrigin {
   readonly member: Member;
-  /** Where the thread fetches on demand. */
-  readonly source: ClientAddress | undefined;
 }
 
 /** The latest load of each bundle, by SHA-256. A thread serves many leases. */
 const loads = new Map<string, Promise<unknown>>();
 const loaded = new Set<string>();
+/** By SHA-256, the bundles that have needed a file which was not sent, also if they caught the error. */
+const faults = new Map<string, string>();
+/** Bundles load in turn, so that a fault is that of one. */
+let lastLoad: Promise<unknown> = Promise.resolve();
 
 export function loadedCodes(): string[] {
   return [...loaded];
@@ -42,19 +44,31 @@ async function functionIn(exported: unknown, { keys, name }: Member): Promise<Re
   throw new Error(`the export is ${name} in the program, but another function on the agent`);
 }
 
-/** Never rejects. */
-export async function loadFunction(
-  code: SentFunction,
-  warn: (text: string) => void,
-): Promise<RemoteFunction | Failure> {
-  const { sha256, bytes, member } = code;
+async function loadInTurn(code: SentFunction, owner: GuardOwner): Promise<unknown> {
+  await Promise.allSettled([lastLoad]);
   try {
-    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, code.source, warn));
+    return await loadCode(code, code, owner);
+  } finally {
+    // Node loads a package outside of the bundles only once, so its fault is that of all later ones.
+    const fault = takeFault() ?? (code.packages.imports.length > 0 ? [...faults.values()][0] : undefined);
+    if (fault !== undefined) faults.set(code.sha256, fault);
+  }
+}
 
+/** Never rejects. */
+export async function loadFunction(code: SentFunction, owner: GuardOwner): Promise<RemoteFunction | Failure> {
+  const { sha256, bytes, member } = code;
+  if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, (lastLoad = loadInTurn(code, owner)));
+
+  let found: RemoteFunction | Failure;
+  try {
     const exported = await loads.get(sha256);
     loaded.add(sha256);
-    return await functionIn(exported, member);
+    found = await functionIn(exported, member);
   } catch (error) {
-    return { code: 'IMPORT_FAILED', reason: String(error), cause: error instanceof Error ? error : undefined };
+    found = { code: 'IMPORT_FAILED', reason: String(error), cause: error instanceof Error ? error : undefined };
   }
+
+  const reason = faults.get(sha256);
+  return reason === undefined ? found : { code: 'FILE_NOT_SENT', reason };
 }

@@ -3,8 +3,10 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { bundleWorker } from '../../../framework/modules/shell/bundle.js';
 import { PackageServer, type SharedPackages } from '../../../framework/modules/shell/package-server.js';
+import { LiveProject, projectAt, projectRoute } from '../../../framework/modules/shell/project-view.js';
 import type { ClientAddress } from '../../../framework/modules/worker/client-address.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
+import type { Project } from '../../../framework/modules/worker/project-wire.js';
 import {
   type FileServer,
   notServed,
@@ -67,12 +69,13 @@ class SocketLink implements LeaseLink {
     } of batch) {
       const number = this.numbers.get(code.member) ?? this.numbers.size;
       if (number === this.numbers.size) {
-        const { sha256, packages, member, source } = code;
+        const { sha256, packages, member, source, project } = code;
         const sent: SentFunction = {
           sha256,
           packages,
           member,
           source,
+          project,
           bytes: this.loaded.has(sha256) ? null : code.code,
         };
         needsLoad ||= sent.bytes !== null;
@@ -117,6 +120,7 @@ export class LeaseServer {
   /** The packages of the functions, by key. */
   private readonly packages = new Map<string, Promise<SharedPackages>>();
   private readonly packageServer = new PackageServer();
+  private project: LiveProject | undefined;
 
   async start(place: ServerPlace): Promise<void> {
     const onUpgrade = (path: string): ((socket: Socket) => void) | undefined => {
@@ -124,6 +128,7 @@ export class LeaseServer {
       return link === undefined ? this.packageServer.onUpgrade(path) : (socket) => link.accept(socket);
     };
     this.files = await startFileServer({ ...place, onUpgrade }, [
+      projectRoute(() => this.project),
       {
         method: 'GET',
         path: '/worker',
@@ -149,6 +154,11 @@ export class LeaseServer {
     this.packages.set(key, shared);
     shared.catch(() => this.packages.delete(key));
     return shared;
+  }
+
+  /** Answers questions about the project of a function until the server closes. */
+  projectOf({ packages, file }: FunctionCode): Project {
+    return projectAt(this.files!, (this.project ??= new LiveProject()).add(packages, file));
   }
 
   async close(): Promise<void> {

@@ -34,18 +34,14 @@ export const Frame = {
   BYE: 12,
   /** Progress of the running call; the body is the number as text, or empty if the function gave no number. */
   PROGRESS: 13,
-  /** A text for the log of the client. */
-  WARNING: 14,
-  /** The running call waits for a package on demand. */
-  FETCHING: 15,
+  /** The running call waits for the client: for a package on demand, or for an answer about its project. */
+  FETCHING: 14,
   /** That wait has ended. The number is its time in milliseconds. */
-  FETCHED: 16,
-  /** A `FileNotice`. */
-  FILE_NOTICE: 17,
+  FETCHED: 15,
 } as const;
 
 export interface Failure {
-  readonly code: 'CRASHED' | 'IMPORT_FAILED' | 'UNSENDABLE_RESULT';
+  readonly code: 'CRASHED' | 'FILE_NOT_SENT' | 'IMPORT_FAILED' | 'UNSENDABLE_RESULT';
   readonly reason: string;
   readonly cause?: unknown;
 }

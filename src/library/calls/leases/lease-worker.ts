@@ -7,9 +7,10 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { startTimer } from '../../../base/long-timer.js';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
-import { FETCH_NOTICES, FILE_NOTICES } from '../../../framework/modules/worker/notices.js';
+import { onWait } from '../../../framework/modules/worker/notices.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
+import { forgetAnswers, type GuardOwner, takeFault } from '../../../framework/modules/worker/project-guard.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 import type { RunContext } from '../../../modules/definition.js';
 import { BATCH_MS, type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
@@ -39,6 +40,10 @@ const PROGRESS_MS = 500;
 /** The call from which the running code descends. */
 const origin = new AsyncLocalStorage<Waiting>();
 
+/** The lease that this thread serves now. */
+let current: LeaseWorker | null = null;
+const OWNER: GuardOwner = { onFault: () => current?.interrupt() };
+
 class LeaseWorker {
   private readonly totals: Totals = { calls: 0, failures: 0 };
   private readonly functions = new Map<number, RemoteFunction | Failure>();
@@ -58,9 +63,6 @@ class LeaseWorker {
   private nextProgressMs = 0;
   private progressTimer: NodeJS.Timeout | undefined;
   private finish = (): void => undefined;
-  private readonly fileNotices = FILE_NOTICES.subscribe((one) =>
-    this.send([Frame.FILE_NOTICE, 0, encodeValue(one, 'file')]),
-  );
 
   constructor(
     private readonly socket: Socket,
@@ -84,19 +86,21 @@ class LeaseWorker {
     const endOutput = forwardOutput(socket, (index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
     });
-    const fetchNotices = FETCH_NOTICES.subscribe((ms) =>
-      this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]),
-    );
+    const ignoreWaits = onWait((ms) => this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]));
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
     endOutput();
-    fetchNotices.end();
-    this.fileNotices.end();
+    ignoreWaits();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);
     return this.totals;
+  }
+
+  /** A call must not go on with a wrong idea of its files. `answer` gives the reason. */
+  interrupt(): void {
+    if (this.running !== null) this.crashed('');
   }
 
   private send(frame: SentFrame, done?: () => void): void {
@@ -113,9 +117,13 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const warn = (text: string): void => this.send([Frame.WARNING, 0, Buffer.from(text)]);
-      const loaded = loadFunction(decodeValue(body) as SentFunction, warn);
-      this.loading.push(loaded.then((found) => void this.functions.set(number, found)));
+      const loaded = loadFunction(decodeValue(body) as SentFunction, OWNER);
+      // The function may never be called in this lease.
+      const keep = (found: RemoteFunction | Failure): void => {
+        this.hasFailedLoad ||= typeof found !== 'function' && found.code === 'FILE_NOT_SENT';
+        this.functions.set(number, found);
+      };
+      this.loading.push(loaded.then(keep));
     }
   }
 
@@ -123,6 +131,7 @@ class LeaseWorker {
     const batch = this.arriving.reverse();
     this.arriving = [];
     this.batches++;
+    forgetAnswers();
     if (this.loading.length > 0) await Promise.all(this.loading);
     this.loading = [];
     if (wantsStarted) await new Promise<void>((done) => this.send([Frame.STARTED, 0], done));
@@ -193,9 +202,13 @@ class LeaseWorker {
     [this.unsent, this.progressTimer, this.nextProgressMs] = [null, undefined, performance.now() + PROGRESS_MS];
   }
 
-  private answer([type, body]: Outcome, runMs: number, done: () => void): void {
-    // The client may exit as soon as it has the answer.
-    this.fileNotices.flush();
+  private answer(outcome: Outcome, runMs: number, done: () => void): void {
+    const reason = takeFault();
+    this.isTainted ||= reason !== null;
+    const [type, body] =
+      reason === null
+        ? outcome
+        : [Frame.FAILED, encodeValue({ code: 'FILE_NOT_SENT', reason } satisfies Failure, 'error')];
     this.sendProgress();
 
     this.totals.calls++;
@@ -235,6 +248,8 @@ class LeaseWorker {
 }
 
 export default {
-  run: async (piece: ClientAddress, task: RunContext<never>): Promise<Totals> =>
-    new LeaseWorker(await connectTo(piece, RESPONSE_MS), task).serve(),
+  async run(piece: ClientAddress, task: RunContext<never>): Promise<Totals> {
+    current = new LeaseWorker(await connectTo(piece, RESPONSE_MS), task);
+    return current.serve();
+  },
 };

@@ -12,8 +12,6 @@ import { Alarm, type Clock } from '../clock.js';
 import type { LeaseLimits } from './lease-terms.js';
 import { BATCH_MS, Frame } from './lease-wire.js';
 import { STREAMS } from '../../../framework/modules/worker/output.js';
-import { reportFile } from '../../../framework/modules/shell/missing-file.js';
-import type { FileNotice } from '../../../framework/modules/worker/notices.js';
 import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** The connection to the worker. It passes frames to `Lease.received`, and calls `Lease.closed` once. */
@@ -130,11 +128,6 @@ export class Lease {
     if (type === Frame.OUTPUT) return write(head, number, body, owner);
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body, owner);
     if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
-    if (type === Frame.WARNING) return owner.warn(body.toString());
-    if (type === Frame.FILE_NOTICE) {
-      const fixes = { values: 'with the option "env"', files: 'the option "files"' };
-      return reportFile(decodeValue(body) as FileNotice, fixes, (text) => owner.warn(text));
-    }
     if (type === Frame.FETCHING || type === Frame.FETCHED) return this.noteFetch(type === Frame.FETCHING, number);
     if (type === Frame.LATE_ERROR) {
       this.hasLateError = true;

@@ -23,6 +23,7 @@ import { type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
 import { addFileHint, withFileHint } from '../../../framework/modules/shell/missing-file.js';
+import { faultError } from '../../../framework/modules/worker/project-guard.js';
 import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** What differs between a real cluster and a test cluster. */
@@ -215,6 +216,8 @@ export class RoleClient implements LeaseOwner {
     const option = { name: 'the option "files"', sent: call.spec.files };
     if (type === Frame.THROWN) return this.retry(call, addFileHint(value, option));
     const { code, reason: text, cause } = value as Failure;
+    if (code === 'FILE_NOT_SENT') return call.settle(false, faultError(text, call.spec.name));
+
     const reason = withFileHint(text, cause, option);
     if (code === 'CRASHED') this.retry(call, call.errorOf(code, reason, cause));
     else call.settle(false, call.errorOf(code, reason, cause));

@@ -18,11 +18,11 @@ import {
   bundleModule,
   type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
-import { MODULE_FIXES, reportFile } from '../../../../framework/modules/shell/missing-file.js';
+import { canOpenFiles } from '../../../../framework/modules/shell/input-origin.js';
 import { secretsAmong } from '../../../../framework/modules/shell/package-files.js';
-import { withConditions, withZone } from '../../../../framework/modules/shell/program-settings.js';
+import { currentSettings, withConditions } from '../../../../framework/modules/shell/program-settings.js';
 import { sourcesOf } from '../../../../framework/modules/shell/sent-files.js';
-import { NAMES_ENV_FILE } from '../../../../framework/modules/worker/file-watch.js';
+import { listProject } from '../../../../framework/modules/shell/stored-project.js';
 import { CARRIED_FOLDER } from '../../../../framework/modules/worker/sent-code.js';
 import { placeVariables } from '../../../../framework/modules/worker/sent-places.js';
 import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
@@ -72,10 +72,16 @@ export interface DetachedRequest {
 /** More inputs are named in a file of the job. */
 const MAX_INPUT_FLAGS = 100;
 
-async function packCode(bundle: ModuleBundle, directory: string): Promise<PackedFile> {
+async function packCode(
+  bundle: ModuleBundle,
+  { module, files }: DetachedRequest['request'],
+  directory: string,
+): Promise<PackedFile> {
   const name = `${bundle.module.name}.mjs`;
   const path = join(directory, name);
-  await writeFile(path, asModule(bundle));
+  const sent = files.map((one) => resolve(one));
+  const project = canOpenFiles(bundle) ? listProject(bundle.packages, resolve(module), sent) : null;
+  await writeFile(path, asModule(bundle, project));
   return packed(path, name);
 }
 
@@ -134,7 +140,7 @@ async function fieldsOf(
     ...taskOfSettings(config),
     user: userOfJob(user),
     ...fields,
-    env: withZone(withConditions(env)),
+    env: { ...withConditions(env), ...currentSettings() },
   };
 }
 
@@ -222,21 +228,6 @@ function returnsOut({ isDetached, fields: { restart, schedule, count = 1, indice
   return !isDetached && restart !== 'always' && (schedule ?? indices) === undefined && count === 1;
 }
 
-/** This process is gone when the code looks for a `.env`, so the text of the code must tell. */
-function warnOfEnvFile(
-  { code }: ModuleBundle,
-  { entries }: LocalFiles,
-  { fields }: DetachedRequest,
-  { err }: CommandContext,
-): void {
-  const path = resolve('.env');
-  if (entries.some((one) => one.path === path) || !NAMES_ENV_FILE.test(Buffer.from(code).toString())) return;
-
-  const variables = Object.keys(fields['env'] ?? {});
-  const notice = { kind: 'missing-env', path, fromWorkingDirectory: '.env', variables } as const;
-  reportFile(notice, MODULE_FIXES, (text) => err(`mete: warning: ${text}`));
-}
-
 /** Returns the exit code. Throws MeteError for errors in the module, its options or its inputs. */
 export async function detachModule(given: DetachedRequest, context: CommandContext): Promise<number> {
   const { request, rest, config, driverResources, agents, resources } = given;
@@ -253,7 +244,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: undefined, reason: 'it is missing', hint });
     }
     const isBuiltIn = builtInModules().includes(request.module);
-    const code = isBuiltIn ? null : await packCode(bundle, directory);
+    const code = isBuiltIn ? null : await packCode(bundle, request, directory);
     const carried = await carriedFiles(request.files, directory, context);
     const packages = [...bundle.files, ...secretsAmong(carried.entries)].map(({ path, name }) => packed(path, name));
     const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
@@ -267,7 +258,6 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),
     ];
-    warnOfEnvFile(bundle, carried, given, context);
     const places = request.files.length === 0 ? {} : placeVariables(sourcesOf(request.files), bundle.packages);
     const submitted = await submitModule(
       given,

@@ -161,7 +161,11 @@ export async function runModuleDriver(words: readonly string[], context: Command
   if (out !== undefined) rest[outAt] = OUT_FLAG + outInSandbox(out);
 
   const inputs = await listedInputs();
-  const code = await context.run!(['run', ...leading, path, ...inputs, ...rest], { ...context, environment });
+  const code = await context.run!(['run', ...leading, path, ...inputs, ...rest], {
+    ...context,
+    environment,
+    isDriver: true,
+  });
   if (code === 0 && out !== undefined) copyOut(out, context);
   return code;
 }

@@ -1,0 +1,192 @@
+/** Applies the decisions of project-files.ts to the functions of `node:fs`. */
+import fs, { type Dir, type Dirent, type Stats } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join, resolve } from 'node:path';
+import { type Change, changeArguments, changeFileFunctions, pathIn } from './change-arguments.js';
+import { statOf } from './project-places.js';
+import { type Entries, kindOf, type ProjectFiles } from './project-files.js';
+import type { FileFacts } from './project-wire.js';
+import { usesRealPaths, withRealPaths } from './real-paths.js';
+
+interface ListOptions {
+  readonly encoding?: BufferEncoding | 'buffer' | null;
+  readonly withFileTypes?: boolean;
+  readonly recursive?: boolean;
+}
+
+/** By the name of a function, the uses of its arguments. Streams call `open`. */
+const USES: Readonly<Record<string, readonly ('read' | 'write' | 'remove' | null)[]>> = {
+  copyFile: ['read', 'write'],
+  link: ['read', 'write'],
+  rename: ['remove', 'write'],
+  symlink: [null, 'write'],
+  ...Object.fromEntries(['openAsBlob', 'readFile', 'readlink'].map((name) => [name, ['read']])),
+  ...Object.fromEntries(['rm', 'rmdir', 'unlink'].map((name) => [name, ['remove']])),
+  ...Object.fromEntries(
+    ['appendFile', 'chmod', 'mkdir', 'mkdtemp', 'truncate', 'utimes', 'writeFile'].map((name) => [name, ['write']]),
+  ),
+};
+
+/** The types of entries in libuv. */
+const DIRENT_TYPES = { file: 1, folder: 2, link: 3 };
+const NewDirent = fs.Dirent as unknown as new (name: string | Buffer, type: number, parent: string) => Dirent;
+
+/** Of the second argument of `open`. */
+function isForWriting(flags: unknown): boolean {
+  const { O_WRONLY, O_CREAT } = fs.constants;
+  return typeof flags === 'number'
+    ? (flags & (O_WRONLY | O_CREAT)) !== 0
+    : typeof flags === 'string' && /[wa]/.test(flags);
+}
+
+function withFacts(stats: Stats, { mode, size, mtimeMs }: FileFacts): Stats {
+  const number = typeof stats.size === 'bigint' ? (value: number) => BigInt(Math.floor(value)) : Number;
+  const facts = { mode: number(mode), size: number(size), mtimeMs: number(mtimeMs), mtime: new Date(mtimeMs) };
+  return Object.assign(stats, facts);
+}
+
+/** Replaces what an open folder reads. */
+function withEntries(opened: Dir, entries: Dirent[]): Dir {
+  const rest = entries.values();
+  const readSync = (): Dirent | null => rest.next().value ?? null;
+
+  const read = (done?: (error: null, entry: Dirent | null) => void): Promise<Dirent | null> | void =>
+    done === undefined ? Promise.resolve(readSync()) : process.nextTick(done, null, readSync());
+
+  async function* all(): AsyncGenerator<Dirent> {
+    try {
+      yield* rest;
+    } finally {
+      await opened.close();
+    }
+  }
+  return Object.assign(opened, { readSync, read, entries: all, [Symbol.asyncIterator]: all });
+}
+
+class ProjectHooks {
+  /** `standIn`: a folder that exists. A function runs on it if its result will be replaced. */
+  constructor(
+    private readonly files: ProjectFiles,
+    private readonly standIn: string,
+  ) {}
+
+  lead(given: unknown[], at: number, use: 'read' | 'write' | 'remove'): void {
+    const path = pathIn(given[at]);
+    if (path === null) return;
+
+    const whole = resolve(path);
+    const found = use === 'read' ? this.files.find(whole, use) : this.files.targetOf(whole, use === 'remove');
+    // A last slash matters in the prefix of `mkdtemp`.
+    if (found !== whole) given[at] = (found as string) + (path.endsWith('/') ? '/' : '');
+  }
+
+  test(name: string, given: unknown[]): ReturnType<Change> {
+    const path = pathIn(given[0]);
+    const whole = path === null ? null : resolve(path);
+    const found = whole === null ? null : this.files.find(whole, 'test');
+    if (found === null || found === whole) return undefined;
+
+    given[0] = typeof found === 'string' ? found : this.standIn;
+    if (name === 'realpath') return (real) => (typeof real === 'string' ? whole : Buffer.from(whole!));
+    if (typeof found === 'string' || !name.endsWith('stat')) return undefined;
+
+    const mode = name === 'lstat' && found.isLink ? fs.constants.S_IFLNK | 0o777 : found.mode;
+    return (stats) => withFacts(stats as Stats, { ...found, mode });
+  }
+
+  list(name: string, given: unknown[]): ReturnType<Change> {
+    const path = pathIn(given[0]);
+    if (path === null) return undefined;
+
+    const options = (typeof given[1] === 'string' ? { encoding: given[1] } : Object(given[1])) as ListOptions;
+    const all = this.walk(resolve(path), options.recursive === true);
+    if (all === null) return void this.lead(given, 0, 'read');
+
+    given[0] = this.standIn;
+    if (typeof given[1] === 'object') given[1] = {};
+
+    const { encoding } = options;
+    const encoded = (text: string): string | Buffer =>
+      encoding === 'buffer' ? Buffer.from(text) : Buffer.from(text).toString(encoding ?? 'utf8');
+    const hasTypes = name === 'opendir' || options.withFileTypes === true;
+    const listed = all.flatMap(([folder, entries]) =>
+      [...entries.keys()].sort().map((one) => {
+        const parent = folder === '' ? path : join(path, folder);
+        return hasTypes
+          ? new NewDirent(encoded(one), DIRENT_TYPES[entries.get(one)!], parent)
+          : encoded(join(folder, one));
+      }),
+    );
+    return (opened) => (name === 'opendir' ? withEntries(opened as Dir, listed as Dirent[]) : listed);
+  }
+
+  /** Node copies a tree in native code, so all of it must be in one place. */
+  copy(given: unknown[]): void {
+    const path = pathIn(given[0]);
+    this.lead(given, 0, 'read');
+    this.lead(given, 1, 'write');
+
+    const source = pathIn(given[0]);
+    for (const [folder, entries] of (path === null ? null : this.walk(resolve(path), true, true)) ?? []) {
+      for (const name of entries.keys()) {
+        const whole = resolve(path!, folder, name);
+        if (this.files.find(whole, 'load') !== resolve(source!, folder, name)) return void this.files.refuse(whole);
+      }
+    }
+  }
+
+  /** The entries by their folder below `top`. Null if the agent's are right, unless `always` asks for those, too. */
+  private walk(top: string, isRecursive: boolean, always = false): (readonly [string, Entries])[] | null {
+    const place = this.files.places.placeOf(top, false);
+    if (place === null || (!place.isPrivate && this.files.places.hasFolder(place.here))) return null;
+
+    const all: (readonly [string, Entries])[] = [];
+    const folders = [''];
+    let differs = always;
+
+    // The loop also visits the folders that it adds.
+    for (const folder of folders) {
+      const listed = this.files.list(join(top, folder));
+      if (listed === null && !isRecursive) return null;
+
+      const real = listed === null ? this.files.sentVersionOf(join(top, folder)) : '';
+      const own = statOf(real)?.isDirectory() === true ? fs.readdirSync(real, { withFileTypes: true }) : [];
+      const entries = listed ?? new Map(own.map((one) => [one.name, kindOf(one)]));
+      differs ||= listed !== null;
+      all.push([folder, entries]);
+      const inner = isRecursive ? [...entries.keys()].filter((name) => entries.get(name) === 'folder') : [];
+      for (const name of inner.sort()) folders.push(join(folder, name));
+    }
+    return differs ? all : null;
+  }
+}
+
+/** `applies`: whether the code that runs now is the user's. */
+export function hookProject(files: ProjectFiles, standIn: string, applies: () => boolean): void {
+  const hooks = new ProjectHooks(files, standIn);
+  const ofUser =
+    (change: Change): Change =>
+    (given) =>
+      usesRealPaths() || !applies() ? undefined : withRealPaths(() => change(given));
+
+  const hook = (name: string, change: Change): void => changeFileFunctions(name, ofUser(change));
+
+  for (const [name, uses] of Object.entries(USES)) {
+    hook(name, (given) => {
+      // To move a file is to read it.
+      if (name === 'rename') hooks.lead([given[0]], 0, 'read');
+      for (const [at, use] of uses.entries()) if (use !== null) hooks.lead(given, at, use);
+    });
+  }
+
+  const realpath = ofUser((given) => hooks.test('realpath', given));
+  for (const one of [fs.realpath, fs.realpathSync]) changeArguments(one, 'native', realpath);
+  for (const name of ['access', 'exists', 'lstat', 'stat', 'realpath']) hook(name, (given) => hooks.test(name, given));
+  for (const name of ['opendir', 'readdir']) hook(name, (given) => hooks.list(name, given));
+  hook('open', (given) => hooks.lead(given, 0, isForWriting(given[1]) ? 'write' : 'read'));
+  hook('cp', (given) => hooks.copy(given));
+
+  const loadEnvFile: Change = (given) => hooks.lead(Object.assign(given, [given[0] ?? '.env']), 0, 'read');
+  changeArguments(process, 'loadEnvFile', ofUser(loadEnvFile));
+  syncBuiltinESMExports();
+}

@@ -1,0 +1,341 @@
+/** Code that reads, tests for or lists a path of its caller's project gets the caller's version, or fails. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { canHide, moduleText, type Project } from '../project.js';
+import { assertEqual, assertNeeds, compare, openComparison } from './comparison.js';
+
+const skip = !canHide && 'hiding the project from the agent needs root and unshare';
+const KEY = '-----BEGIN PRIVATE KEY-----\\nSTAYS/AT/HOME';
+
+const START = `import fs from 'node:fs'; import { once } from 'node:events'; import { createRequire } from 'node:module';
+  import { dirname, join, resolve } from 'node:path'; import { fileURLToPath } from 'node:url';
+  const here = dirname(fileURLToPath(import.meta.url)), read = (path) => fs.readFileSync(path, 'utf8');
+  const caught = async (step) => { try { return await step(); } catch { return 'default'; } };`;
+
+const FILES = {
+  'package.json': '{ "version": "1.2.3" }',
+  '.meteignore': '*.log\n.env\n/node_modules/mete',
+  '.toolrc': 'settings',
+  '.browserslistrc': 'ie 10',
+  '.env.local': 'TOKEN=STAYS/AT/HOME',
+  'README.md': 'UNUSED-TEXT',
+  'run.log': 'ignored',
+  'data/a.csv': '5',
+  'data/deep/b.csv': '7',
+  'data/skipped.log': '',
+  'out/former.txt': '',
+  'config/local.js': 'module.exports = 1;',
+  'config/other.mjs': 'export default 1;',
+  'use/beside.txt': 'beside',
+  'use/looks.cjs': `let text = 'default'; try { text = require('fs').readFileSync('data/a.csv', 'utf8'); } catch {}
+    const { parentPort } = require('worker_threads');
+    parentPort ? parentPort.postMessage(text) : process.send(text, () => process.disconnect());`,
+  'use/lists.cjs': `require('worker_threads').parentPort.postMessage(require('fs').readdirSync(__dirname).includes('beside.txt'));`,
+};
+
+/** The bodies of functions that give Node's result although nothing is sent. */
+const EQUAL: Record<string, string> = {
+  tests: `return ['data', 'data/a.csv', 'data/c.csv', here, join(here, 'beside.txt'), join(here, '../nothing'), '.env.local']
+    .map((path) => fs.existsSync(path));`,
+  stats: `const file = join(here, 'beside.txt'), found = await fs.promises.stat(file);
+    return [found.isFile(), found.size, found.mtimeMs, fs.lstatSync(here).isDirectory(), fs.realpathSync(file),
+      String(fs.statSync(file, { bigint: true }).size), await caught(() => fs.promises.access('data/a.csv'))];`,
+  lists: `const folder = join(here, '../data/deep'), names = [];
+    for await (const one of await fs.promises.opendir(folder)) names.push(one.name);
+    return [names, fs.readdirSync('config'), await fs.promises.readdir(folder), String(fs.readdirSync(folder, 'buffer')),
+      await new Promise((done) => fs.readdir(folder, (_, all) => done(all))),
+      fs.readdirSync(folder, { withFileTypes: true }).map((one) => [one.name, one.parentPath ?? one.path, one.isFile()])];`,
+  globs: "return fs.readdirSync('.', { recursive: true }).filter((name) => /^data.*csv$/.test(name));",
+  'node-globs': `const all = fs.globSync?.(['data/**/*.csv', join(here, '*.txt')]) ?? [];
+    for await (const name of fs.promises.glob?.('config/*') ?? []) all.push(name);
+    return all.sort();`,
+  settings: `return [read('.toolrc'), await fs.promises.readFile(join(here, '../.toolrc'), 'utf8'), read('package.json'),
+    createRequire(import.meta.url)(resolve('package.json')).version];`,
+  searches: `const found = [];
+    for (const start of [here, process.cwd()]) {
+      for (let folder = start; folder !== dirname(folder); folder = dirname(folder)) {
+        found.push(...['.absentrc', 'absent.config.js'].filter((name) => fs.existsSync(join(folder, name))));
+        found.push(...fs.readdirSync(folder).filter((name) => name === '.toolrc'));
+      }
+    }
+    return found;`,
+  'thread-lists': `const { Worker } = await import('node:worker_threads');
+    return once(new Worker(new URL('./lists.cjs', import.meta.url)), 'message');`,
+  writes: `if (!fs.existsSync('out')) fs.mkdirSync('out');
+    fs.writeFileSync('out/new.txt', 'new'); const all = fs.readdirSync('out');
+    fs.rmSync('out', { recursive: true }); const isLeft = fs.existsSync('out/former.txt');
+    fs.mkdirSync('out'); fs.writeFileSync('out/last.txt', '');
+    return [all, isLeft, fs.readdirSync('out')];`,
+};
+
+/** The bodies of functions that catch the error for a file, and that file. */
+const NEEDS: Record<string, readonly [body: string, path: string]> = {
+  relative: ["return caught(() => read('data/a.csv'));", 'data/a.csv'],
+  beside: ["return caught(() => fs.promises.readFile(join(here, 'beside.txt'), 'utf8'));", 'use/beside.txt'],
+  stream: [
+    "return caught(async () => String(await fs.createReadStream(resolve('data/a.csv')).toArray()));",
+    'data/a.csv',
+  ],
+  loading: ["return early; }; const early = await caught(() => read('data/a.csv')); {", 'data/a.csv'],
+  tree: [
+    "return caught(() => (fs.cpSync('data/deep', 'copy', { recursive: true }), read('copy/b.csv')));",
+    'data/deep/b.csv',
+  ],
+  required: ["return caught(() => createRequire(import.meta.url)(resolve('config', 'local')));", 'config/local.js'],
+  imported: ["return caught(async () => (await import(resolve('config', 'other.mjs'))).default);", 'config/other.mjs'],
+  thread: [
+    `const { Worker } = await import('node:worker_threads');
+    return once(new Worker(new URL('./looks.cjs', import.meta.url), { env: {} }), 'message');`,
+    'data/a.csv',
+  ],
+  fork: [
+    `const { fork } = await import('node:child_process');
+    return (await once(fork(new URL('./looks.cjs', import.meta.url), { env: {} }), 'message'))[0];`,
+    'data/a.csv',
+  ],
+  credentials: ["return caught(() => read('.env.local'));", '.env.local'],
+};
+
+let project: Project;
+before(async () => {
+  project = await openComparison();
+  project.linkMete(process.env['METE_RELEASE']);
+  project.write(FILES);
+});
+after(() => project.ground.close());
+
+function writeWork(name: string, body: string): string {
+  project.write({ [`use/${name}.mjs`]: `${START} export const work = async (argument) => { ${body} };` });
+  return `use/${name}.mjs`;
+}
+
+/** The path under which the agent has a file of the project. */
+function onAgent(name: string): string {
+  return `/proc/${project.cluster.agents[0]!.running.pid}/root${project.directory}/${name}`;
+}
+
+/** Writes files that only the agent sees. */
+function writeOnAgent(files: Record<string, string>): void {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(onAgent(name)), { recursive: true });
+    writeFileSync(onAgent(name), text);
+  }
+}
+
+/** Runs a program in which `call` gives the result of a function, or the message of its error. */
+async function program(file: string, body: string) {
+  project.write({
+    'program.mjs': `import fs from 'node:fs'; import { resolve } from 'node:path'; import { connect } from 'mete';
+      import { work } from './${file}';
+      const cluster = await connect(), call = (...given) => cluster.run(work, ...given).catch(({ message }) => message);
+      console.log(JSON.stringify(await (async () => { ${body} })().finally(() => cluster.close())));`,
+  });
+
+  const { code, stdout, stderr } = await project.node('program.mjs');
+  assert.equal(code, 0, stderr);
+  assert.equal(stderr, '');
+  return JSON.parse(stdout);
+}
+
+function assertStaysAtHome(text: string): void {
+  const options = { cwd: project.ground.directory, encoding: 'utf8' } as const;
+  assert.equal(spawnSync('grep', ['-rls', '-D', 'skip', '--exclude-dir=project', text, '.'], options).stdout, '');
+}
+
+test('tests, listings, settings and private writes give the result of Node', { skip }, async (t) => {
+  const files = Object.entries(EQUAL).map(([name, body]) => writeWork(name, body));
+  for (const [file, compared] of Object.entries(await compare(project, files))) {
+    await t.test(file, () => assertEqual(compared));
+  }
+  assertStaysAtHome('UNUSED-TEXT');
+});
+
+test(
+  'a read of a file that was not sent fails although the code catches it, and the whole project is a fix',
+  { skip },
+  async (t) => {
+    const files = Object.entries(NEEDS).map(([name, [body]]) => writeWork(name, body));
+    const unsent = await compare(project, files);
+    assertStaysAtHome('STAYS/AT/HOME');
+
+    project.write({ '.env.local': 'TOKEN=sent' });
+    const sent = await compare(project, files, { files: ['.', '.env.local'] });
+    for (const [i, [, path]] of Object.values(NEEDS).entries()) {
+      await t.test(files[i], () => {
+        assertNeeds(unsent[files[i]!]!, join(project.directory, path));
+        assertEqual(sent[files[i]!]!);
+      });
+    }
+  },
+);
+
+test('a call does without what is ignored, and lists none of the files of mete', { skip }, async () => {
+  const file = writeWork(
+    'ignored',
+    "return [await caught(() => read('run.log')), fs.readdirSync('data'), fs.readdirSync('.').filter((name) => /^std|mete-|log/.test(name))];",
+  );
+  const expected = ['default', ['a.csv', 'deep'], []];
+  assert.deepEqual(await program(file, "return [await call(), await call(0, { files: ['.', '.env.local'] })];"), [
+    expected,
+    expected,
+  ]);
+});
+
+test(
+  'each call sees the edits before it, and a fault is not forgotten by a module that has caught it',
+  { skip },
+  async () => {
+    const file = writeWork(
+      'again',
+      "return argument ? (globalThis.kept ??= await caught(() => read('late'))) : [fs.existsSync('late'), read('.toolrc')];",
+    );
+    const [first, second, ...faults] = await program(
+      file,
+      `const first = await call(); fs.writeFileSync('late', ''); fs.writeFileSync('.toolrc', 'edited');
+    return [first, await call(), await call(true), await call(true)];`,
+    );
+    assert.deepEqual(
+      [first, second],
+      [
+        [false, 'settings'],
+        [true, 'edited'],
+      ],
+    );
+    for (const fault of faults) assert.match(fault, /^FILE_NOT_SENT: call "work": .*project\/late, /);
+  },
+);
+
+test(
+  'an outdated file of an agent is never read, but an equal one is, and so is one that calls have written',
+  { skip },
+  async () => {
+    project.write({ 'clone/old': 'new', 'clone/same': 'same', 'clone/output': 'former', 'clone/added': '' });
+    writeOnAgent({ 'clone/old': 'old', 'clone/same': 'same', 'clone/deleted': 'old', 'clone/own.log': 'own' });
+    for (const path of [onAgent('clone/old'), join(project.directory, 'clone/old')]) utimesSync(path, 1, 1);
+
+    const file = writeWork(
+      'clone',
+      `const [step, path] = argument;
+    return step === 'write' ? fs.writeFileSync(path, 'written') : step === 'list' ? fs.readdirSync(path) : caught(() => read(path));`,
+    );
+    const [old, deleted, ...rest] = await program(
+      file,
+      `const on = (step, name, options) => call([step, resolve('clone', name)], options);
+    return [await on('read', 'old'), await on('read', 'deleted'), await on('read', 'same'), await on('read', 'own.log'),
+      await on('read', 'old', { files: ['clone'] }), await on('read', 'old', { files: [resolve('clone/old')] }),
+      await on('write', 'output'), await on('read', 'output'), await on('list', '.'), await on('list', '.', { files: ['clone'] })];`,
+    );
+    assert.match(old, /clone\/old, of which its agent has another version; send it/);
+    assert.match(deleted, /clone\/deleted, which only its agent has/);
+
+    const listed = ['added', 'old', 'output', 'own.log', 'same'];
+    assert.deepEqual(rest, ['same', 'own', 'new', 'new', null, 'written', listed, listed]);
+  },
+);
+
+test('a write beside a sent script fails if the agent lacks the folder, also in that script', { skip }, async () => {
+  project.write({ 'use/saves.cjs': "require('fs').writeFileSync(__dirname + '/report', '');" });
+  const file = writeWork(
+    'saves',
+    `const script = new URL('./saves.cjs', import.meta.url), { Worker } = await import('node:worker_threads');
+    return argument ? once(new Worker(script), 'exit') : fs.writeFileSync(join(here, 'report'), '');`,
+  );
+  for (const message of await program(file, 'return [await call(false), await call(true)];')) {
+    assert.match(message, /^ENOENT.*project\/use\/report/);
+  }
+});
+
+test('a relative path that leaves the project fails, unless it is sent or the caller lacks it', async () => {
+  project.write({ '../tables/.rates': '19' });
+  const file = writeWork('beyond', 'return caught(() => read(argument));');
+  const [unsent, ...rest] = await program(
+    file,
+    `return [await call('../tables/.rates'), await call('../tables/.rates', { files: ['../tables'] }),
+      await call('../tables/none')];`,
+  );
+  assert.match(unsent, /^FILE_NOT_SENT: .*tables\/\.rates, /);
+  assert.deepEqual(rest, ['19', 'default']);
+});
+
+test('the project of a function counts also if the program works in another directory', { skip }, async () => {
+  project.write({
+    '../elsewhere/empty': '',
+    'absolute.mjs': "import fs from 'node:fs'; export const work = (path) => fs.existsSync(path);",
+  });
+  const body = "const path = resolve('data/a.csv'); process.chdir('../elsewhere'); return call(path);";
+  assert.equal(await program('absolute.mjs', body), true);
+});
+
+test('calls read and write a shared folder at the same time', async () => {
+  project.write({
+    '../shared/count-0': '0',
+    '../shared/work.mjs': `${START} export const work = (i) => {
+      const all = fs.readdirSync(here), path = join(here, 'count-' + i), was = fs.existsSync(path) && read(path);
+      fs.writeFileSync(path, 'new'); fs.rmSync(path);
+      return all.includes('work.mjs') && was;
+    };`,
+  });
+
+  const results = await program(
+    '../shared/work.mjs',
+    'return Promise.all(Array.from({ length: 200 }, (_, i) => call(i)));',
+  );
+  assert.deepEqual(results, ['0', ...Array(199).fill(false)]);
+});
+
+test(
+  'a computed path bundles no credentials, and loading them fails although the code catches it',
+  { skip },
+  async () => {
+    project.write({
+      'stages/development.json': '1',
+      'stages/production.json': `"${KEY}"`,
+      'stage.cjs': `exports.work = (name) => { try { return require(\`./stages/\${name}.json\`); } catch { return 0; } };`,
+    });
+
+    const [development, production] = await program(
+      'stage.cjs',
+      "return [await call('development'), await call('production')];",
+    );
+    assert.equal(development, 1);
+    assert.match(production, /^FILE_NOT_SENT: .*stages\/production\.json, /);
+    assertStaysAtHome('STAYS/AT/HOME');
+  },
+);
+
+test('a linked package fails if it catches the error for its credentials', { skip }, async () => {
+  project.write({
+    'linked/package.json': '{ "name": "linked" }',
+    'linked/.env.local': 'STAYS/AT/HOME',
+    'linked/index.js': `require.resolve('./package.json');
+      exports.work = () => { try { return require('fs').readFileSync(__dirname + '/.env.local', 'utf8'); } catch { return ''; } };`,
+    'uses-linked.cjs': "const linked = require('linked'); exports.work = () => linked.work();",
+  });
+  symlinkSync('../linked', join(project.directory, 'node_modules/linked'));
+
+  assert.match(await program('uses-linked.cjs', 'return call();'), /^FILE_NOT_SENT: .*linked\/\.env\.local, /);
+  assertStaysAtHome('STAYS/AT/HOME');
+});
+
+test('the rule holds for a module, and for all parts of one with a driver', { skip }, async () => {
+  const needs = /FILE_NOT_SENT: .*data\/a\.csv, which was not sent; send it with --file .*\.meteignore/;
+  const run = (part: string, ...flags: string[]) => {
+    const looks =
+      "async () => [fs.readdirSync('data'), fs.existsSync('data/c.csv'), await caught(() => read('run.log')), read('.browserslistrc')]";
+    const parts = `run: ${looks}, ${part}: async (first) => [...(first || []), await caught(() => read('data/a.csv'))],`;
+    project.write({ 'mine.mjs': moduleText(parts.replace(/^run:.*, run:/, 'run:'), START) });
+    return project.mete('run', '--max-attempts', '1', ...flags, './mine.mjs');
+  };
+
+  for (const [part, ...flags] of [['run'], ['run', '--retries', '0'], ['finish', '--retries', '0']]) {
+    const { code, stderr } = await run(part!, ...flags);
+    assert.notEqual(code, 0);
+    assert.match(stderr.replace(/\s+/g, ' '), needs);
+  }
+
+  const { stdout, stderr } = await run('finish', '--retries', '0', '--file', 'data/a.csv');
+  assert.equal(stdout.trim(), JSON.stringify([['a.csv', 'deep'], false, 'default', 'ie 10', '5']), stderr);
+});
