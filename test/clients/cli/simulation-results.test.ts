@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { runCli } from '../../../src/clients/cli/program.js';
+import { simulationAnswer } from '../../../src/clients/cli/sim/answer.js';
 import { whatIfSorters } from '../../../src/clients/cli/sim/what-if-sorters.js';
 import { loadSorterModule } from '../../../src/daemon/settings/sorter-module.js';
 import { SorterWatch } from '../../../src/sim/load/master-sorters.js';
@@ -200,7 +201,7 @@ test('no wait of an answer exceeds the simulation, and alike policies are given 
   assert.match((await sim('two-resources')).err, /ended within 10 min.* at least 10 min at p99\./);
   assert.match(
     (await sim('two-resources', '--policy', 'drf,coarse,durations')).err,
-    /median wait is longest: 10 min, against 9\.02 min to 9\.3 min with the 2 other policies\./,
+    /against 0\.998 to 1 with the 2 other policies\. With durations \(1 other may be as good\), .* against 10 min with coarse\./,
   );
 });
 
@@ -214,7 +215,7 @@ test('a simulation answers with its waits, or with the figures in which its runs
   assert.match(err, /A run had [^;]* tasks; up to [\d,]+ did not end, so waits are lower bounds\./);
   assert.match(
     (await sim(...starving, 'drf,weighted')).err,
-    /^Waits, fairness and shares hardly differ between drf and/,
+    /^Waits, fairness and shares are equal within 10% with drf and/,
   );
 
   assert.match(
@@ -229,5 +230,50 @@ test('a simulation answers with its waits, or with the figures in which its runs
     '1*cpus:1;mem:1024',
   ];
   assert.match((await sim(...two)).err, /^All 2 tasks ended after 12\d s, with .* of the cpus in use/);
-  assert.match((await sim(...two, '--policy', 'plan')).err, /^The order hardly changes the mean wait/);
+  assert.match((await sim(...two, '--policy', 'plan')).err, /^The mean wait is equal within 10% in each order/);
+});
+
+test('a winner is named only if the seeds agree; otherwise the comparison is undecided', () => {
+  const resultsOf = (label: string, ...waits: number[]) =>
+    waits.map((p50) => ({
+      label,
+      submitted: 9,
+      open: 0,
+      makespanMs: 100,
+      fairness: 1,
+      roles: [],
+      used: {},
+      waitingMs: { p50, p99: 50 },
+    }));
+  const answer = (...waits: number[]) => simulationAnswer([resultsOf('a', 10, 20, 10, 20), resultsOf('b', ...waits)]);
+
+  assert.match(answer(15, 14, 16, 13), /^4 seeds cannot tell a and b apart; try --runs 12\. .* the median wait/);
+  // The waits of both overlap, but b is slower with each seed.
+  assert.match(answer(15, 31, 15, 29), /^With a, the median wait is shortest: 15 ms, against 22 ms with b\./);
+  assert.match(answer(10, 20, 10.1, 20), /^Waits, fairness and shares are equal within 10% with a and b\./);
+  assert.match(simulationAnswer([resultsOf('a', 10), resultsOf('b', 20)]), /^One seed cannot tell a and b apart/);
+});
+
+test('a comparison runs several seeds, and its tables and files have the first', async () => {
+  const synthetic = [
+    'synthetic',
+    '--tasks',
+    '40',
+    '--agents',
+    '2',
+    '--task-length',
+    '2secs',
+    '--seed',
+    '7',
+    '--csv',
+    '-',
+  ];
+  for (const policy of ['drf,random', 'plan']) {
+    const one = await sim(...synthetic, '--policy', policy, '--runs', '1');
+    const several = await sim(...synthetic, '--policy', policy);
+    assert.match(several.err, /medians of seeds 7 to 10; the tables show seed 7\./);
+    assert.doesNotMatch(one.err, /medians/);
+    assert.equal(several.out, one.out);
+  }
+  assert.doesNotMatch((await sim(...synthetic)).err, /seed/);
 });

@@ -18,6 +18,8 @@ export interface ResultFlags {
   readonly frameworkSorter?: string | undefined;
   /** Each combination of these two lists, loaded. */
   readonly sorters?: readonly Sorters[] | undefined;
+  /** The number of seeds of a comparison. */
+  readonly runs?: number | undefined;
   readonly json?: string | undefined;
   readonly csv?: string | undefined;
   readonly html?: string | undefined;

@@ -4,6 +4,7 @@ import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../platform/settings/setting.js';
 import { valueText } from '../../../charts/units.js';
+import { boundText, medianOf } from '../../../sim/report/shift.js';
 import {
   combined,
   overstated,
@@ -18,9 +19,17 @@ import { createSyncLiveDisplay } from '../live-display.js';
 import { checkResultFiles, writeResult } from '../result-files.js';
 import { printAnswer, resultTable } from '../result-text.js';
 import { startRuns } from '../time-left.js';
-import { isClear } from './answer.js';
 import type { SimulationFlags } from './flags.js';
 import { preemptionOfFlags } from './preemption-flags.js';
+import {
+  type BySeed,
+  cannotTell,
+  moreRunsAdvice,
+  pairedShift,
+  type SeededWorkload,
+  seedsFrom,
+  seedsSentence,
+} from './seeds.js';
 import { TaskRows } from './task-rows.js';
 
 /** The flags that only --policy plan uses. */
@@ -92,57 +101,87 @@ function samplesOf({ samples, sampleSize }: PlanFlags): number[] | null {
   });
 }
 
-function plansAnswer(results: readonly ReturnType<typeof combined>[]): string {
-  const byWait = results.toSorted((a, b) => a.meanWaitMs - b.meanWaitMs);
-  const best = byWait[0]!;
-  const worst = byWait.at(-1)!;
-  const [mean, longest] = [best.meanWaitMs, best.longestWaitMs].map((ms) => valueText(ms, 'ms'));
+type PlanResult = ReturnType<typeof combined>;
 
-  const waits = `a job waits ${mean} on average, and at most ${longest}`;
-  if (best === worst) return `In the order ${best.order}, ${waits}.`;
-  if (!isClear(best.meanWaitMs, worst.meanWaitMs))
-    return `The order hardly changes the mean wait. With ${best.order}, ${waits}.`;
+/** `isExact`: the seed does not matter, so one run has no noise. */
+function plansAnswer(compared: readonly BySeed<PlanResult>[], isExact: boolean): string {
+  const orders = compared.map((results) => {
+    const waitsMs = (isExact ? [...results, ...results] : results).map(({ meanWaitMs }) => meanWaitMs);
+    const meanMs = medianOf(waitsMs);
+    const longest = valueText(medianOf(results.map(({ longestWaitMs }) => longestWaitMs)), 'ms');
+    return { order: results[0]!.order, waitsMs, meanMs, mean: valueText(meanMs, 'ms'), longest };
+  });
+  orders.sort((a, b) => a.meanMs - b.meanMs);
+  const best = orders[0]!;
+  const others = orders.slice(1);
+  const waits = `a job waits ${best.mean} on average, and at most ${best.longest}`;
+  const worst = others.at(-1);
+  if (worst === undefined) return `In the order ${best.order}, ${waits}.`;
 
-  const others = [worst.meanWaitMs, worst.longestWaitMs].map((ms) => valueText(ms, 'ms')).join(' and ');
-  return `The order ${best.order} has the shortest mean wait: ${waits}. With ${worst.order}, these are ${others}.`;
+  const shifts = others.map(({ waitsMs }) => pairedShift(best.waitsMs, waitsMs, 'less', others.length));
+  const bounds = shifts.flatMap((shift) => (shift.kind === 'equal' ? shift.bound : []));
+  if (bounds.length === shifts.length)
+    return `The mean wait is equal ${boundText(Math.max(...bounds))} in each order. With ${best.order}, ${waits}.`;
+
+  const ofWorst = `With ${worst.order}, these are ${worst.mean} and ${worst.longest}.`;
+  const seeds = compared[0]!.length;
+  if (shifts.at(-1)!.kind !== 'worse')
+    return `${cannotTell(seeds)} the orders apart; ${moreRunsAdvice(seeds)}. With ${best.order}, ${waits}. ${ofWorst}`;
+
+  const alike = others.filter((_, at) => shifts[at]!.kind !== 'worse').map(({ order }) => order);
+  const close = alike.length === 0 ? '' : ` (${alike.join(', ')} may be as good)`;
+  return `The order ${best.order}${close} has the shortest mean wait: ${waits}. ${ofWorst}`;
 }
 
 /** Simulates the workload in each order, and prints a table. */
-export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
-  const { seed, overstate = 1, sampleSize = SAMPLE_SIZE } = flags;
+export function simulatePlans(
+  seeded: SeededWorkload,
+  flags: SimulationFlags & PlanFlags,
+  context: CommandContext,
+): number {
+  const { overstate = 1, sampleSize = SAMPLE_SIZE } = flags;
+  const workload = seeded(flags.seed);
   if (workload.limits !== undefined && flags.withMaster !== true) {
     throw invalid('--policy', 'plan', `it ignores the quota limits of ${workload.name}`, 'add --with-master');
   }
   checkResultFiles(flags);
-  const master = flags.withMaster === true ? { engine: engineOfFlags({ ...flags }, context).factory, seed } : null;
+  const engine = flags.withMaster === true ? engineOfFlags({ ...flags }, context).factory : null;
   const orders = ordersOf(flags.order);
   const samples = samplesOf(flags);
-  const whole = overstated(workload, overstate, seed);
-  const parts = samples?.map((from) => sampled(whole, from, sampleSize)) ?? [whole];
-  const empty = parts.findIndex((part) => part.batches()[Symbol.iterator]().next().done === true);
+  const partsOf = (seed: number): Workload[] => {
+    const whole = overstated(seeded(seed), overstate, seed);
+    return samples?.map((from) => sampled(whole, from, sampleSize)) ?? [whole];
+  };
+  const empty = partsOf(flags.seed).findIndex((part) => part.batches()[Symbol.iterator]().next().done === true);
   if (empty >= 0) throw invalid('--samples', samples?.[empty], 'the trace has no job there', 'give smaller numbers');
+
+  // The scheduler alone draws no random numbers.
+  const isExact = engine === null && overstate === 1 && seeded(flags.seed + 1) === workload;
+  const seeds = seedsFrom(flags.seed, isExact || orders.length === 1 ? 1 : flags.runs);
   const tasks = new TaskRows(workload, flags.csv);
   const live = createSyncLiveDisplay();
-  const progressOf = startRuns(orders.length * parts.length);
-  const results = orders.map((order, at) => {
-    return combined(
-      parts.map((part, i) => {
+  const progressOf = startRuns(orders.length * seeds.length * (samples?.length ?? 1));
+  let started = 0;
+  const simulate = (order: PlanOrder, seed: number): PlanResult =>
+    combined(
+      partsOf(seed).map((part, at) => {
+        const index = started++;
         const onProgress = (elapsedMs: number): void => {
-          live.show([
-            `${progressOf(at * parts.length + i, 0)}; ${order}: ${valueText(elapsedMs, 'ms')} of virtual time`,
-          ]);
+          live.show([`${progressOf(index, 0)}; ${order}: ${valueText(elapsedMs, 'ms')} of virtual time`]);
         };
-        const onTasks = tasks.of(samples === null ? order : `${order}/${samples[i]}`);
-        return master === null
+        const onTasks =
+          seed === flags.seed ? tasks.of(samples === null ? order : `${order}/${samples[at]}`) : undefined;
+        return engine === null
           ? simulatePlan(part, order, onProgress, onTasks)
-          : simulateWithMaster(part, order, { ...master, onProgress, onTasks });
+          : simulateWithMaster(part, order, { engine, seed, onProgress, onTasks });
       }),
     );
-  });
+  const compared = orders.map((order) => seeds.map((seed) => simulate(order, seed)));
+  const results = compared.map(([first]) => first!);
   live.clear();
   live.close();
 
-  printAnswer(plansAnswer(results), context);
+  printAnswer(plansAnswer(compared, isExact) + seedsSentence(seeds), context);
   const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs, utilisation }) => {
     const waits = [valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
     return [order, String(count), meanSlowdown.toFixed(1), ...waits, `${(100 * utilisation).toFixed(1)} %`];

@@ -1,11 +1,21 @@
 /** The HTML report of simulations: a comparison of policies, then charts over time for each. */
-import type { BarChart, Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
-import type { Shift } from '../../../sim/report/shift.js';
+import type {
+  BarChart,
+  Cell,
+  ComparedRow,
+  LineChart,
+  Part,
+  Report,
+  Section,
+  Table,
+} from '../../../sim/report/report.js';
+import { medianOf } from '../../../sim/report/shift.js';
 import type { GroupResult, Moment } from '../../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
-import { contrastChart, isClear } from './answer.js';
+import { type Compared, contrastChart } from './answer.js';
 import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
+import { pairedShift } from './seeds.js';
 
 /** Maximum lines in a chart of roles; those with the largest shares are drawn. */
 const ROLES_DRAWN = 8;
@@ -19,7 +29,8 @@ export interface ReportFacts {
   readonly notes: readonly string[];
 }
 
-export function reportOf(workload: Workload, results: readonly SimulationResult[], facts: ReportFacts): Report {
+export function reportOf(workload: Workload, compared: Compared, facts: ReportFacts): Report {
+  const results = compared.map(([first]) => first!);
   const { answer, engine, seed, notes } = facts;
   const known = [
     ['agents', agentsText(workload)],
@@ -34,8 +45,8 @@ export function reportOf(workload: Workload, results: readonly SimulationResult[
   return {
     title: `Simulation: ${workload.name}`,
     answer,
-    chart: results.length > 1 ? contrastChart(results) : waitsChart(results[0]!),
-    sections: [overviewOf(results, notes), ...results.map(sectionOf), setup],
+    chart: results.length > 1 ? contrastChart(compared) : waitsChart(results[0]!),
+    sections: [overviewOf(compared, notes), ...results.map(sectionOf), setup],
   };
 }
 
@@ -48,9 +59,20 @@ function agentsText({ agents }: Workload): string {
 
 const unitOf = ({ unit }: Metric): string => (unit === 'ms' || unit === 'share' ? unit : '');
 
-function shiftFrom(first: number | null, value: number | null, better: Metric['better']): Shift | null {
-  if (first === null || value === null || !isClear(first, value)) return null;
-  return { kind: value > first === (better === 'more') ? 'better' : 'worse' };
+/** The medians of a metric over the seeds, and how each policy compares with the first. */
+function comparedRow(compared: Compared, metric: Metric, comparisons: number): ComparedRow {
+  const { title, name = title, better, valueOf } = metric;
+  const samples = compared.map((results) => {
+    const values = results.flatMap((result) => valueOf(result) ?? []);
+    return values.length === results.length ? values : null;
+  });
+  const [first = null] = samples;
+  return {
+    name,
+    unit: unitOf(metric),
+    values: samples.map((values) => values && medianOf(values)),
+    shifts: samples.map((values) => first && values && pairedShift(first, values, better, comparisons)),
+  };
 }
 
 /** The waits of all tasks, and of the roles that wait longest. */
@@ -75,7 +97,8 @@ function waitsChart({ waitingMs, roles }: SimulationResult): BarChart {
 }
 
 /** The table of the terminal output, and a comparison of all policies with the first. */
-function overviewOf(results: readonly SimulationResult[], notes: readonly string[]): Section {
+function overviewOf(compared: Compared, notes: readonly string[]): Section {
+  const results = compared.map(([first]) => first!);
   const metrics = [...metricsOf(results), ...jobMetricsOf(results)];
   const table: Table = {
     kind: 'table',
@@ -86,14 +109,12 @@ function overviewOf(results: readonly SimulationResult[], notes: readonly string
     rows: results.map((result) => [result.label, ...metrics.map(({ valueOf }) => valueOf(result))]),
   };
   const allNotes = notes.map((text): Part => ({ kind: 'text', text }));
-  const rows = metrics.map((metric) => {
-    const { title, name = title, better, valueOf } = metric;
-    const values = results.map(valueOf);
-    return { name, unit: unitOf(metric), values, shifts: values.map((value) => shiftFrom(values[0]!, value, better)) };
-  });
+  const rows = metrics.map((metric) => comparedRow(compared, metric, metrics.length * (results.length - 1)));
   const runs = results.map(({ label }) => label);
-  const compared: Part[] = results.length > 1 ? [{ kind: 'comparison', title: 'Ratio to the first', runs, rows }] : [];
-  return { title: 'Overview', parts: [table, ...allNotes, ...compared] };
+  const seeds = compared[0]!.length;
+  const title = `Ratio to the first${seeds === 1 ? '' : `; medians of ${seeds} seeds`}`;
+  const ratios: Part[] = results.length > 1 ? [{ kind: 'comparison', title, runs, rows }] : [];
+  return { title: 'Overview', parts: [table, ...allNotes, ...ratios] };
 }
 
 function sectionOf(result: SimulationResult): Section {

@@ -45,6 +45,7 @@ import { comparePreemption } from './preemption.js';
 import { reportOf } from './report.js';
 import { withShownWaits } from './shown-waits.js';
 import { runLabel } from './run-labels.js';
+import { type SeededWorkload, seedsFrom, seedsSentence, unseeded } from './seeds.js';
 import { TaskRows } from './task-rows.js';
 import { printResults } from './output.js';
 import { type CommandContext, ExitCode } from '../context.js';
@@ -75,15 +76,14 @@ export function simulatePreset(name: string | undefined, flags: SimulationFlags,
     return ExitCode.OK;
   }
   const found = Object.entries(PRESETS).find(([own]) => own === name);
-  if (found !== undefined) return simulate(adapted(found[1](), flags), flags, context);
+  if (found !== undefined) return simulate(unseeded(adapted(found[1](), flags)), flags, context);
   const hint = `use one of ${Object.keys(PRESETS).join(', ')}`;
   throw new MeteError('NOT_FOUND', { field: 'workload', value: name, reason: 'unknown workload', hint });
 }
 
 export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext): number {
-  const { seed, tasks, frameworks, roles, branches, load, taskLength, maxJobTasks } = flags;
-  const workload = syntheticWorkload({
-    seed,
+  const { tasks, frameworks, roles, branches, load, taskLength, maxJobTasks } = flags;
+  const options = {
     tasks,
     frameworks,
     roles,
@@ -91,8 +91,10 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
     maxJobTasks,
     agents: flags.agents === undefined ? AGENTS : agentGroups(flags.agents),
     ...defined({ branches, meanLengthMs: taskLength }),
-  });
-  return simulate(withJobTraits(adapted(workload, flags), flags, seed), flags, context);
+  };
+  const seeded: SeededWorkload = (seed) =>
+    withJobTraits(adapted(syntheticWorkload({ ...options, seed }), flags), flags, seed);
+  return simulate(seeded, flags, context);
 }
 
 export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
@@ -111,7 +113,7 @@ export async function simulateTrace(files: string[], flags: TraceFlags, context:
   try {
     context.out(paragraph(trace.summary, context.terminal));
     for (const text of trace.warnings) context.err(`mete: warning: ${text}`);
-    return simulate(withShares(trace.workload, flags), flags, context);
+    return simulate(unseeded(withShares(trace.workload, flags)), flags, context);
   } finally {
     trace.close();
   }
@@ -158,8 +160,8 @@ export function simulateLoadScenario(
   const notes = notesOnTurnover(setup.parameters);
   const description = notes.length > 0 ? `${about} (here without turnover and dropped connections)` : about;
   const end = durationMs > 0 ? { endMs: durationMs } : {};
-  const workload = { ...workloadOf(setup), about: description, ...end };
-  return simulatePolicies(workload, flags, engineOf(config.engine, context), context, {
+  const seeded: SeededWorkload = (own) => ({ ...workloadOf({ ...setup, seed: own }), about: description, ...end });
+  return simulatePolicies(seeded, flags, engineOf(config.engine, context), context, {
     seed,
     latencyMs,
     warmUpMs,
@@ -169,14 +171,15 @@ export function simulateLoadScenario(
   });
 }
 
-function simulate(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
-  if (isPlanned(flags)) return simulatePlans(workload, flags, context);
+function simulate(seeded: SeededWorkload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
+  if (isPlanned(flags)) return simulatePlans(seeded, flags, context);
+  const workload = seeded(flags.seed);
   const { until: untilMs, usageHalfLife: usageHalfLifeMs, seed, forecasts: everyMs } = flags;
   for (const note of notesOnIdleFlags(flags)) context.err(`mete: warning: ${note}`);
   if (everyMs !== undefined) return measureForecasts(workload, everyMs, flags, context);
   const engine = engineOfFlags({ ...flags }, context);
   const notes = notesOnQuotas(Object.keys(workload.quotas ?? {}), rolesOf(workload.frameworks));
-  return simulatePolicies(workload, flags, engine, context, {
+  return simulatePolicies(seeded, flags, engine, context, {
     seed,
     notes,
     master: flowOptions(defined({ offerFlow: flags.offerFlow })).master,
@@ -201,12 +204,13 @@ interface RunOptions extends Omit<SimulateOptions, 'engine' | 'policy'> {
 }
 
 function simulatePolicies(
-  workload: Workload,
+  seeded: SeededWorkload,
   flags: ResultFlags,
   engine: ChosenEngine,
   context: CommandContext,
   { notes = [], ...options }: RunOptions,
 ): number {
+  const workload = seeded(options.seed);
   checkResultFiles(flags);
   const { sorters = [{}] } = flags;
   const isCustom = sorters.some((one) => Object.values(one).some(isCustomSorter));
@@ -223,36 +227,51 @@ function simulatePolicies(
   const tasks = new TaskRows(workload, flags.csv);
   const live = createSyncLiveDisplay();
   const preemption = preemptionOfFlags(flags);
-  // Only frameworks that state their demand can preempt.
-  const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
-  const progressOf = startRuns(runs.length * (preemption === undefined ? 1 : 2));
-  const doneShare = progressMeter(played, options.untilMs);
-  const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
-    runs.map(({ policy, label, allocator }, at) => {
-      const index = more.preemption === null ? runs.length + at : at;
-      const onTasks = tasks.of(more.preemption === null ? `${label}/no-preemption` : label);
-      const common = { ...options, ...more, engine: engine.factory, policy, label, allocator, onTasks };
-      const onProgress = (elapsedMs: number, ended: number): void => {
-        const done = `${label}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`;
-        live.show([`${progressOf(index, doneShare(elapsedMs, ended))}; ${done}`]);
-      };
-      return simulateWorkload(played, { ...common, onProgress });
-    });
-  const results = run(preemption === undefined ? {} : { preemption });
-  const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
+  const variants = preemption === undefined ? 1 : 2;
+  const seeds = seedsFrom(options.seed, runs.length * variants === 1 ? 1 : flags.runs);
+  const progressOf = startRuns(runs.length * variants * seeds.length);
+  let started = 0;
+  const run = (more: Partial<SimulateOptions>): SimulationResult[][] =>
+    runs.map(({ policy, label, allocator }) =>
+      seeds.map((seed, at) => {
+        // Only frameworks that state their demand can preempt.
+        const played = preemption === undefined ? seeded(seed) : withBehavior(seeded(seed), { statesDemand: true });
+        const doneShare = progressMeter(played, options.untilMs);
+        const onTasks = at > 0 ? undefined : tasks.of(more.preemption === null ? `${label}/no-preemption` : label);
+        const index = started++;
+        const onProgress = (elapsedMs: number, ended: number): void => {
+          const done = `${label}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`;
+          live.show([`${progressOf(index, doneShare(elapsedMs, ended))}; ${done}`]);
+        };
+        const own = { engine: engine.factory, seed, policy, label, allocator, onTasks, onProgress };
+        return simulateWorkload(played, { ...options, ...more, ...own });
+      }),
+    );
+  const compared = run(preemption === undefined ? {} : { preemption });
+  const without = preemption === undefined ? undefined : run({ preemption: null });
+  // Tables and files have the first seed.
+  const results = compared.map(([first]) => first!);
+  const noPreemption = without?.map(([first]) => first!);
   live.clear();
   live.close();
 
   const idle = SORTER_OPTIONS.filter((option) => results.every(({ idleSorters }) => idleSorters.includes(option)));
   const warnings = idle.map((option) => IDLE_SORTER_WARNINGS[option]);
   const allNotes = [...notes, ...notesOn(results)];
-  const ofPreemption = noPreemption === undefined ? '' : `${preemptionAnswer(results[0]!, noPreemption[0]!)} `;
+  const ofPreemption = without === undefined ? '' : `${preemptionAnswer(compared[0]!, without[0]!)} `;
   const { untilMs } = options;
   const limit = untilMs === undefined ? '' : ` The simulation was limited to ${valueText(untilMs, 'ms')}.`;
-  const shown = results.map(withShownWaits);
-  const answer = ofPreemption + simulationAnswer(shown) + limit;
+  const shown = compared.map((own) => own.map(withShownWaits));
+  const answer = ofPreemption + simulationAnswer(shown) + limit + seedsSentence(seeds);
   printAnswer(answer, context);
-  context.out(printResults(workload, context.terminal.isTerminal ? shown : results, allNotes, context.terminal));
+  context.out(
+    printResults(
+      workload,
+      context.terminal.isTerminal ? results.map(withShownWaits) : results,
+      allNotes,
+      context.terminal,
+    ),
+  );
   noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other], context.terminal)}`));
   for (const text of warnings) context.err(`mete: warning: ${text}`);
 

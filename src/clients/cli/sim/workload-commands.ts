@@ -16,6 +16,7 @@ import { withoutPreemptionFlags, withPreemptionFlags } from './preemption-flags.
 import type { SyntheticFlags, TraceFlags } from './run-workload.js';
 
 const COUNT = integer({ min: 1, max: 1e9 });
+const RUNS = integer({ min: 1, max: 1000 });
 const SEED = integer({ min: 0, max: 0xffffffff });
 const ABOVE_ZERO = number({ min: 1e-6 });
 const FACTOR = number({ min: 1, max: 1000 });
@@ -40,6 +41,9 @@ function withResults(command: Command): Command {
     .option('--framework-sorter <sorters>', 'the same for the frameworks of a role: drf, random, or modules')
     .hook('preAction', loadSorterFlags)
     .option('--compare', 'simulate all policies')
+    .option('--runs <n>', 'number of seeds with which a comparison is repeated (default: 4)', (text) =>
+      RUNS.read(text, '--runs'),
+    )
     .option('--json <file>', 'write the results to this file, as JSON; -: standard output')
     .option('--csv <file>', 'write one row for each task, with its job, role, resources and times')
     .option('--html <file>', 'write a report with charts to this file');
@@ -80,6 +84,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
       const {
         policy,
         compare,
+        runs,
         json,
         csv,
         html,
@@ -94,7 +99,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
         simulateLoadScenario(
           scenario,
           config,
-          { ...flags, policy, compare, json, csv, html, sorters },
+          { ...flags, policy, compare, runs, json, csv, html, sorters },
           contextBeside(given, context),
         ),
       );
