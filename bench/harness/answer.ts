@@ -1,7 +1,7 @@
 /** What a benchmark has found, in a few sentences. They name the size, and no factor that noise or cold code could explain. */
 import { capitalized } from '../../src/base/capitalized.js';
 import { counted } from '../../src/base/counted.js';
-import { boundText } from '../../src/sim/report/shift.js';
+import { boundText, shiftText } from '../../src/sim/report/shift.js';
 import { COLD_NOTE, WARM_UP_FLAG } from './cold-times.js';
 import { amountText, factorText } from './numbers.js';
 import { ENGINES, type Scale, sizeText } from './problem.js';
@@ -73,8 +73,7 @@ function timesAnswer(figures: CaseFigures): string {
   }
 
   const times = `${capitalized(setting)}, ${takes} ${costOf(row, 0)} with ${label(0)} and ${costOf(row, 1)} with ${label(1)}.`;
-  const verdict =
-    !row.isCold && gain.kind === 'equal' ? `That is equal ${boundText(gain.bound)}.` : doubtAbout(figures, gain);
+  const verdict = !row.isCold && gain.kind === 'equal' ? `That is ${shiftText(gain)}.` : doubtAbout(figures, gain);
   return `${times} ${verdict}${agreementOf(figures)}`;
 }
 

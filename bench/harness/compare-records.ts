@@ -12,6 +12,7 @@ import { paragraph, printAnswer, resultTable, terminalOf } from '../../src/clien
 import { formatTable, type TerminalSize, wrapWords } from '../../src/clients/cli/table.js';
 import { timesText } from '../../src/charts/units.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
+import { outlierSentences, type SampledFigure } from '../../src/sim/report/outliers.js';
 import type { Change, Side } from '../../src/sim/report/regression.js';
 import { shiftAnswer, type ShiftedFigure } from '../../src/sim/report/shift-answer.js';
 import { medianOf, shiftOf, shiftText, type WhichSide, whichSide } from '../../src/sim/report/shift.js';
@@ -74,6 +75,8 @@ interface Step {
   readonly before: readonly Estimate[];
   readonly after: readonly Estimate[];
   readonly change: Change;
+  /** Of the baseline, and of the other side. */
+  readonly runs: readonly SampledFigure['runs'][];
   readonly cold: WhichSide;
   readonly lowerBound: WhichSide;
   readonly format: (value: number) => string;
@@ -172,6 +175,19 @@ function counterpartsIn({ runs }: Side<BenchRecord>, run: RunRecord): RunRecord[
   return runs.flatMap(({ result }) => counterpart(run, result) ?? []);
 }
 
+/** The median of a step in each file that has it. */
+function samplesIn(
+  { runs }: Side<BenchRecord>,
+  run: RunRecord,
+  step: string,
+  problem: Problem | undefined,
+): SampledFigure['runs'] {
+  return runs.flatMap(({ file, result }) => {
+    const own = counterpart(run, result);
+    return estimatesOf(own === undefined ? [] : [own], step, problem).map(({ median }) => ({ file, value: median }));
+  });
+}
+
 /** The cases, contenders and steps of one side that the other has not measured. */
 function onlyIn(side: Side<BenchRecord>, other: Side<BenchRecord>): string[] {
   return distinctRuns(side).flatMap((run) => {
@@ -220,6 +236,7 @@ function pairOf(run: RunRecord, a: Side<BenchRecord>, b: Side<BenchRecord>, prob
         before,
         after,
         change,
+        runs: [a, b].map((side) => samplesIn(side, run, name, problem)),
         cold,
         lowerBound,
         format: (value) => amountText(value, problem?.metrics[name]?.unit ?? 'ms'),
@@ -265,7 +282,14 @@ export function compareRecords(
   const subject = counted(figures.length, 'measured step');
   const answer = threshold === null ? shiftAnswer(figures, a.name, b.name, subject) : gateAnswer(comparison, threshold);
   const advice = figures.some(({ cold }) => cold !== null) ? ` For warm times, run both with ${WARM_UP_FLAG}.` : '';
-  printAnswer(answer + advice, context);
+  const steps = pairs.flatMap((pair) => pair.steps);
+  const outliers = [a, b].flatMap(({ name }, side) =>
+    outlierSentences(
+      name,
+      steps.map(({ change, runs, format }) => ({ title: change.title, runs: runs[side]!, format })),
+    ),
+  );
+  printAnswer([answer, ...outliers].join(' ') + advice, context);
 
   const conditions = [...conditionsOf('A', a, terminal.isTerminal), ...conditionsOf('B', b, terminal.isTerminal)];
   const additions = onlyIn(b, a).map((name) => `only B has ${name}`);

@@ -49,7 +49,9 @@ export function gainOf(own: Estimate, other: Estimate): Gain {
   if (Math.min(own.count, other.count) < MIN_SAMPLES) return { ratio, kind: 'unknown' };
 
   const shift = shiftOf({ better: 'less', before: other.runs, after: own.runs, busy: null }, SHARE_OF_FIGURES);
-  if (shift.kind === 'equal') return { ratio, ...shift };
+  // Within one process, compilation and garbage collection make a few samples slow as a rule.
+  if (shift.kind === 'equal')
+    return own.hasProcesses ? { ratio, ...shift } : { ratio, kind: 'equal', bound: shift.bound };
 
   // The samples of one process understate the noise, so their usual ranges must be apart, too.
   const isClear = shift.kind !== 'undecided' && !isWithinNoise(own, other) && Number.isFinite(Math.log(ratio));

@@ -5,6 +5,7 @@ import { caseAnswer, overallAnswer } from '../../bench/harness/answer.js';
 import { remainingMs } from '../../bench/harness/progress.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
 import { casesIn, figuresOf } from '../../bench/harness/rows.js';
+import { estimate, gainOf, gainText } from '../../bench/harness/spread.js';
 import { BUSY_WARNING } from '../../bench/harness/watched-runner.js';
 import { PROBLEMS } from '../../bench/problems.js';
 import { recordOf, runOf, textOf, toy } from './fixtures.js';
@@ -15,6 +16,12 @@ const both = (name: string, native: number[], typescript: number[]) => [
 ];
 const answerOf = (native: number[], typescript: number[]) =>
   caseAnswer(figuresOf(toy, both('small', native, typescript)));
+
+test('equal contenders are said to be so only apart from processes that are far slower', () => {
+  const processes = (...times: number[]) => estimate(times.map((ms) => [ms, ms, ms]));
+  const gain = gainOf(processes(10, 10, 10, 10, 500), processes(10, 10, 10, 10, 10));
+  assert.equal(gainText(gain), 'equal within 10%, except 1 run');
+});
 
 test('an answer names the faster contender, but only beyond the noise', () => {
   assert.equal(

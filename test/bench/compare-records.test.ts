@@ -141,3 +141,21 @@ test('a threshold needs its percent sign', () => {
   assert.equal(readThreshold('150%'), 1.5);
   for (const text of ['10', '0.1', '-5%', '1,5%', '']) assert.throws(() => readThreshold(text), /write it as 20%/);
 });
+
+test('runs that the test ignores are named, also by a gate that passes', () => {
+  const sideWith = (name: string, times: number[]) => ({
+    name,
+    runs: times.map((ms, at) => ({ file: `${name}/${at}.json`, result: timed(ms) })),
+  });
+  const usual = Array(10).fill(10);
+  const textOf = (threshold: number | null): string =>
+    compare(sideWith('old', usual), sideWith('new', usual.with(3, 500).with(7, 490)), threshold, TERMINAL)
+      .out.join(' ')
+      .replace(/\s+/g, ' ');
+  const named =
+    /2 of 10 runs of new are far from the median of 10 ms in .*: 500 ms in new\/3\.json, 490 ms in new\/7\.json\./;
+
+  assert.match(textOf(null), /^Apart from outliers, new is equal to old within 10%.*equal within 10%, except 2 runs/);
+  assert.match(textOf(null), named);
+  assert.match(textOf(0.2), named);
+});

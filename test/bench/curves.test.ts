@@ -34,6 +34,7 @@ test('a point has the spread of its runs, and the table the rates of the worst a
     high: 90,
     count: 3,
     runs: [10, 90, 20],
+    hasProcesses: true,
   });
   assert.match(
     summaryAnswer(runs, paths),

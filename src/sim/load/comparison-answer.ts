@@ -1,5 +1,6 @@
 /** The sentences with which a comparison of load tests begins. */
 import { valueText } from '../../charts/units.js';
+import { outlierSentences } from '../report/outliers.js';
 import type { Side } from '../report/regression.js';
 import { shiftAnswer } from '../report/shift-answer.js';
 import { agentsText, faultOf } from './answer.js';
@@ -47,6 +48,16 @@ function sideAnswer(sides: readonly Tests[], rows: readonly MedianRow[], side: n
   return [shiftAnswer(figures, sides[0]!.name, sides[side]!.name, subject), ...memoryChange(sides, rows, side)];
 }
 
+function outliers(sides: readonly Tests[], rows: readonly MedianRow[]): string[] {
+  const main = rows.filter(({ isMain }) => isMain);
+  return sides.flatMap(({ name }, side) =>
+    outlierSentences(
+      name,
+      main.map(({ title, unit, runs }) => ({ title, runs: runs[side]!, format: (value) => valueText(value, unit) })),
+    ),
+  );
+}
+
 /** What the user has varied, and the size of the tests. */
 function scope(sides: readonly Tests[]): string[] {
   const isSearch = sides[0]!.runs[0]!.result.search !== undefined;
@@ -83,7 +94,13 @@ export function comparisonAnswer(sides: readonly Tests[]): string {
 
   const rows = medianRows(sides);
   const answers = others.flatMap((_, at) => sideAnswer(sides, rows, at + 1));
-  return [...failures(sides), ...answers, ...scope(sides), ...sides.flatMap(reservations)].join(' ');
+  return [
+    ...failures(sides),
+    ...answers,
+    ...outliers(sides, rows),
+    ...scope(sides),
+    ...sides.flatMap(reservations),
+  ].join(' ');
 }
 
 /** What the verdict of `--threshold` leaves out. */
@@ -91,6 +108,7 @@ export function gateReservations(sides: readonly Tests[]): string[] {
   const hasRecovery = sides.some(({ runs }) => runs.some(({ result }) => recoveryMsOf(result) !== null));
   const isBusy = sides.slice(1).some((side) => busySideOf(sides[0]!, side) === 'both');
   return [
+    ...outliers(sides, medianRows(sides)),
     ...(hasRecovery ? ['The gate does not judge the time to recover.'] : []),
     ...(isBusy ? ['Other programs loaded the machine on both sides.'] : []),
   ];

@@ -1,5 +1,6 @@
 /** What a comparison of load tests has found: the shift of each figure, and its page. */
 import { timesText, valueText } from '../../charts/units.js';
+import type { SampledFigure } from '../report/outliers.js';
 import type { Side } from '../report/regression.js';
 import type { BarChart, Bar, LineChart, Part, Report } from '../report/report.js';
 import type { ShiftedFigure } from '../report/shift-answer.js';
@@ -20,6 +21,8 @@ export interface MedianRow extends FigureRow {
   readonly isMain: boolean;
   /** Of each side against the first; null if there is nothing to judge. */
   readonly shifts: readonly (Shift | null)[];
+  /** Of each side, the runs that have the figure. */
+  readonly runs: readonly SampledFigure['runs'][];
 }
 
 const RECOVERY = 'recoveryMs';
@@ -55,7 +58,13 @@ export function medianRows(sides: readonly Tests[]): MedianRow[] {
 
   return rows.map((row) => {
     const isMain = mainRows.includes(row);
-    const samples = sides.map(({ runs }) => runs.flatMap((run) => row.values[all.indexOf(run)] ?? []));
+    const runs = sides.map((side) =>
+      side.runs.flatMap((run) => {
+        const value = row.values[all.indexOf(run)] ?? null;
+        return value === null ? [] : { file: run.file, value };
+      }),
+    );
+    const samples = runs.map((own) => own.map(({ value }) => value));
     const shifts = samples.map((after, at): Shift | null => {
       const { better } = row;
       const before = samples[0]!;
@@ -69,7 +78,7 @@ export function medianRows(sides: readonly Tests[]): MedianRow[] {
       const lowerBound = lowerBoundSide(row.name, sides[0]!, sides[at]!);
       return shiftOf({ better, before, after, busy, lowerBound }, (isMain ? mainRows : rows).length);
     });
-    return { ...row, isMain, shifts, values: samples.map((own) => (own.length === 0 ? null : medianOf(own))) };
+    return { ...row, isMain, shifts, runs, values: samples.map((own) => (own.length === 0 ? null : medianOf(own))) };
   });
 }
 

@@ -8,6 +8,8 @@ export interface Estimate {
   readonly count: number;
   /** What shows the noise: the median of each process, or the samples of the only one. */
   readonly runs: readonly number[];
+  /** Set if `runs` are of several processes. */
+  readonly hasProcesses?: true;
 }
 
 /** Fewer samples have no known spread, and no meaningful quartiles. */
@@ -40,7 +42,7 @@ export function estimate(processes: readonly (readonly number[])[]): Estimate {
     low: Math.min(quantile(all, tail), ...medians),
     high: Math.max(quantile(all, 1 - tail), ...medians),
     count: all.length,
-    runs: processes.length > 1 ? medians : all,
+    ...(processes.length > 1 ? { runs: medians, hasProcesses: true } : { runs: all }),
   };
 }
 

@@ -108,7 +108,9 @@ export function shiftAnswer(figures: Figures, baseline: string, later: string, s
 
   const bounds = figures.flatMap(({ shift }) => (shift.kind === 'equal' ? shift.bound : []));
   if (bounds.length === figures.length) {
-    return `${later} is equal to ${baseline} ${boundText(Math.max(...bounds))} in ${subject}.`;
+    const hasOutliers = figures.some(({ shift }) => shift.kind === 'equal' && shift.outliers !== undefined);
+    const claim = `${later} is equal to ${baseline} ${boundText(Math.max(...bounds))} in ${subject}`;
+    return hasOutliers ? `Apart from outliers, ${claim}.` : `${claim}.`;
   }
 
   const names = { before: baseline, after: later };

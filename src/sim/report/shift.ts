@@ -1,12 +1,13 @@
 /** How a figure compares between the runs of two versions. The outcomes and the statistics are those of the gate. */
-import { MIN_RATIO, quantile } from './estimate.js';
+import { counted } from '../../base/counted.js';
+import { MIN_RATIO, MIN_SAMPLES, quantile } from './estimate.js';
 import { type Change, judgeChange, largestFactor, logarithmOf, PASS_MARGIN } from './regression.js';
 import { differenceOf } from './t-test.js';
 
 export type Shift =
   | { readonly kind: 'better' | 'worse' }
-  /** The sides differ by at most this share. */
-  | { readonly kind: 'equal'; readonly bound: number }
+  /** The sides differ by at most this share, apart from their outliers. */
+  | { readonly kind: 'equal'; readonly bound: number; readonly outliers?: number }
   /** With an obstacle, more runs of the same kind would not decide. */
   | { readonly kind: 'undecided'; readonly obstacle?: 'lowerBound' | 'cold' };
 
@@ -38,6 +39,18 @@ export function medianOf(values: readonly number[]): number {
     values.toSorted((a, b) => a - b),
     0.5,
   );
+}
+
+/** Noise does not explain this factor between a run and the median of its side. */
+const OUTLIER_FACTOR = 3;
+
+/** The positions of the runs that are far from the others. The test ignores such runs, so reports must name them. */
+export function outliersOf(values: readonly number[]): number[] {
+  const median = medianOf(values);
+  if (values.length < MIN_SAMPLES || median === 0) return [];
+
+  const isFar = (value: number): boolean => Math.max(value / median, median / value) >= OUTLIER_FACTOR;
+  return values.flatMap((value, at) => (isFar(value) ? at : []));
 }
 
 function swapped({ better, before, after, shortest, busy }: Runs): Runs {
@@ -86,7 +99,10 @@ function measuredShift(runs: Runs, figures: number): Shift {
   if (busy === 'before' || busy === 'after') return { kind: 'undecided' };
 
   const factor = Math.max(largestFactor(before, after), MIN_RATIO);
-  return factor <= MIN_RATIO * PASS_MARGIN ? { kind: 'equal', bound: factor - 1 } : { kind: 'undecided' };
+  if (factor > MIN_RATIO * PASS_MARGIN) return { kind: 'undecided' };
+
+  const outliers = outliersOf(before).length + outliersOf(after).length;
+  return { kind: 'equal', bound: factor - 1, ...(outliers === 0 ? {} : { outliers }) };
 }
 
 /** Rounded up, so that it stays a bound. */
@@ -96,5 +112,8 @@ export function boundText(bound: number): string {
 
 /** The words for a table. */
 export function shiftText(shift: Shift): string {
-  return shift.kind === 'equal' ? `equal ${boundText(shift.bound)}` : shift.kind;
+  if (shift.kind !== 'equal') return shift.kind;
+
+  const { bound, outliers } = shift;
+  return `equal ${boundText(bound)}${outliers === undefined ? '' : `, except ${counted(outliers, 'run')}`}`;
 }

@@ -339,3 +339,11 @@ test('an answer names what was varied', () => {
     /The tests had 100 agents\. The settings differ: engine \(native in a, typescript in b\)\.$/,
   );
 });
+
+test('an answer and a gate name the runs that are far from the others', () => {
+  const sides = sidesOf(Array(10).fill(withP99(10)), [...Array(8).fill(withP99(10)), withP99(500), withP99(500)]);
+  const named = '2 of 10 runs of b are far from the median of 10 ms in task latency p99: 500 ms in b, 500 ms in b.';
+  assert.match(comparisonAnswer(sides), /^Apart from outliers, b is equal to a/);
+  assert.ok(comparisonAnswer(sides).includes(named));
+  assert.deepEqual(gateReservations(sides), [named]);
+});
