@@ -88,6 +88,31 @@ test('a rate that is not held fails the test, which still writes its results', a
   assert.ok((JSON.parse(readFileSync(json, 'utf8')) as LoadResult).unfinishedTasks! > 100);
 });
 
+test("a test that gets no offers gives the master's reason, and blames neither the cluster's size nor the rate", async () => {
+  const hosts = join(ground.directory, 'hosts.txt');
+  writeFileSync(hosts, 'node1.example\n');
+  const flags = [
+    '--agents',
+    '5',
+    '--rate',
+    '100',
+    '--job-tasks',
+    '1',
+    '--warm-up',
+    '1s',
+    '--duration',
+    '3s',
+    '--drain',
+    '1ms',
+  ];
+  const { code, stdout, stderr } = await ground.run(['load', ...flags, '--master-flag', `whitelist=file://${hosts}`]);
+
+  assert.equal(code, 1);
+  assert.match(stderr, /The master's reason: .*5 agents are not whitelisted/);
+  assert.match(stdout, /^why tasks wait +.*not whitelisted/m);
+  assert.doesNotMatch(stdout + stderr, /cluster's size|lower --rate/);
+});
+
 test('tasks that fit no agent are refused before the test', async () => {
   for (const scenario of ['steady', 'jobs']) {
     const { code, stderr } = await ground.run(['load', scenario, ...TINY, '--task-cpus', '2']);

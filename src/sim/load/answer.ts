@@ -148,5 +148,6 @@ export function loadAnswer(result: LoadResult): string {
   const limit = result.objective?.text ?? result.search?.limit;
   const found = limit === undefined ? (ownAnswer(result) ?? rateAnswer(result)) : highestRateAnswer(result, limit);
   const fault = faultOf(result);
-  return fault === null ? found : `${fault.replace(/\.?$/, '.')} ${found}`;
+  const reason = result.waitReason === undefined ? '' : ` The master's reason: ${result.waitReason}`;
+  return (fault === null ? found : `${fault.replace(/\.?$/, '.')} ${found}`) + reason;
 }

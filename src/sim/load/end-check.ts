@@ -37,7 +37,8 @@ export function checkEnd({ counts, master, activeJobs = 0, nameSuffix, mayRepeat
   // Unfinished tasks would fail each of the other checks, too.
   if (waiting + live > 0) {
     const left = `${counted(waiting, 'task')} waiting and ${live} running or unacknowledged`;
-    const hint = 'raise --drain, or lower --rate or --task-length. Tasks that stay in any case are lost';
+    const advice = 'raise --drain, or lower --rate or --task-length. Tasks that stay in any case are lost';
+    const hint = live + ended === 0 ? 'no task has run at all' : advice;
     return [`--drain ${printDuration(drainMs)} expired with ${left}; ${hint}`, ...problems];
   }
 

@@ -210,22 +210,21 @@ function reservationText({ isCut, events = [], verdict }: LoadResult): string {
 }
 
 function verdictFacts(result: LoadResult): [name: string, value: string][] {
-  const { verdict, steady, processes } = result;
+  const { verdict, steady, processes, waitReason } = result;
   if (verdict === undefined) return [];
 
+  const reason: [string, string][] = waitReason === undefined ? [] : [['why tasks wait', waitReason]];
   const { outcome, backlog, lacks } = verdict;
   if (lacks !== undefined) {
     const hint = lackText(lacks, result);
-    return [
-      ['verdict', OUTCOME_TEXTS[outcome]],
-      ['why', hint],
-    ];
+    return [['verdict', OUTCOME_TEXTS[outcome]], ['why', hint], ...reason];
   }
   if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
 
   const outcomeText = OUTCOME_TEXTS[outcome] + reservationText(result);
   return [
     ['verdict', verdictText(verdict, outcomeText)],
+    ...reason,
     ['backlog', `from ${valueText(backlog.first, '')} to ${valueText(backlog.last, 'tasks')}`],
     ['utilization', utilizationText(steady, processes)],
   ];

@@ -12,7 +12,7 @@ import { FIGURE_NAMES, type FigureRow } from './figures.js';
 import { heldRate } from './ramp.js';
 import type { LoadResult } from './result.js';
 import { hasSteadyRate } from './scenarios.js';
-import { isLimited, OUTCOME_TEXTS } from './verdict.js';
+import { isHindered, isLimited, OUTCOME_TEXTS } from './verdict.js';
 
 type Tests = Side<LoadResult>;
 
@@ -104,7 +104,7 @@ function missOf(file: string, result: LoadResult, hasBaselineHeld: boolean): Mis
 
   const { outcome } = verdict;
   const text = `${file} did not hold its rate: ${OUTCOME_TEXTS[outcome]}`;
-  return { text, isCertain: outcome === 'master' || outcome === 'cluster' };
+  return { text, isCertain: isLimited(verdict) && !isHindered(verdict) };
 }
 
 /** Misses in most runs are a fault. As with figures, the worst fifth of the runs decides nothing. */

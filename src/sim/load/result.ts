@@ -73,6 +73,8 @@ export interface Measured {
   readonly makespanMs?: number;
   /** Memory of the master per agent, and per task at the maximum of tasks; null: too few for a meaningful value. */
   readonly memory: { readonly bytesPerAgent: number | null; readonly bytesPerTask: number | null };
+  /** The master's explanation, if tasks waited at the end of the submissions although the cluster had room. */
+  readonly waitReason?: string;
   /** Absent if the master does not preempt. */
   readonly lostWork?: LostWork;
   /** With their failures during the test. Absent if the master does not report them. */

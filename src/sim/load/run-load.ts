@@ -2,6 +2,7 @@
  * The main process of a load test: waits until all agents and frameworks are registered, starts the workload, waits for
  * the last task, and checks that none was lost.
  */
+import { defined } from '../../base/defined.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { countAgents } from '../workloads/model/amounts.js';
 import type { Workload } from '../workloads/model/workload.js';
@@ -19,7 +20,7 @@ import { createRestart, isSubmitted, joinTimeout, type Restart, type RestartOpti
 import type { Measured } from './result.js';
 import { loadKindOf } from './scenarios.js';
 import { Steps } from './steps.js';
-import { isLimited } from './verdict.js';
+import { isFull, isLimited } from './verdict.js';
 import { type Span, Watch, type WatchOptions } from './watch.js';
 
 export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions, OutageOptions, ReaderOptions {
@@ -36,6 +37,8 @@ export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions,
   readonly readAll: () => Promise<Readonly<Record<string, number>>>;
   /** The number of this test's jobs that the master lists as active; absent without jobs. */
   readonly countActiveJobs?: () => Promise<number>;
+  /** Why tasks wait now, in the master's words. It never rejects. */
+  readonly readWaitReason?: () => Promise<string | undefined>;
   /** Maximum wait at the end for tasks that have not ended. */
   readonly drainMs: number;
   /** Gets the error that has ended the test early. The result then has what was measured until then. */
@@ -57,7 +60,7 @@ interface Findings {
   /** Null if the test kills the master itself. */
   outages: Outages | null;
   readonly problems: string[];
-  more: Pick<Measured, 'makespanMs' | 'lostWork' | 'reads'>;
+  more: Pick<Measured, 'makespanMs' | 'lostWork' | 'reads' | 'waitReason'>;
 }
 
 /** Resolves to the results, however the test ends. */
@@ -140,8 +143,20 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
   if (haveEnded(watch.last.counts, allTasks)) found.more = { makespanMs: Math.round(watch.elapsedMs()) };
   if (options.isStopped()) return;
 
+  // The master knows the reason only while the tasks wait.
+  if (waitsBesideRoom(watch, options, found))
+    found.more = { ...found.more, ...defined({ waitReason: await options.readWaitReason?.() }) };
   found.problems.push(...restart.problems());
   if (jobPhase(watch) === 'unfinished') found.problems.push('the scenario did not finish within --duration');
+}
+
+/** Whether tasks wait although the cluster has room, and neither master nor generator is known to be the limit. */
+function waitsBesideRoom(watch: Watch, options: LoadOptions, found: Findings): boolean {
+  const { waiting, launched } = watch.last.counts;
+  if (waiting === 0) return false;
+
+  const { verdict, figures } = found.steps?.result().objective.steps.at(-1) ?? judgedOf(watch, options, found);
+  return launched === 0 || verdict?.outcome === 'offers' || (verdict?.outcome === 'cluster' && !isFull(figures));
 }
 
 /** The readers begin when a limited number of tasks runs. */

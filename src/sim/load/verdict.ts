@@ -3,8 +3,8 @@ import { valueText } from '../../charts/units.js';
 import { type Row, SILENT_MS } from './figures.js';
 import type { Objective } from './objective.js';
 
-/** `master`, `cluster`, `generator` and `machine` name the limit. */
-export type Outcome = 'held' | 'master' | 'cluster' | 'generator' | 'machine' | 'inconclusive';
+/** All but `held` and `inconclusive` name the limit. `offers`: tasks wait beside a cluster that is mostly free. */
+export type Outcome = 'held' | 'master' | 'cluster' | 'offers' | 'generator' | 'machine' | 'inconclusive';
 
 /** What a test without enough data lacks. `ends`: it was over before its tasks ended as fast as they started. */
 export type Lack = 'tasks' | 'batches' | 'time' | 'ends' | 'rate' | 'samples';
@@ -227,11 +227,15 @@ function median(samples: readonly Pick<BacklogSample, 'tasks'>[]): number {
   return sorted[sorted.length >> 1]!;
 }
 
-function isFull({ clusterUse = 0, agentUse = clusterUse }: Row): boolean {
-  return agentUse >= SATURATED;
+function useOf({ clusterUse = 0, agentUse = clusterUse }: Row): number {
+  return agentUse;
 }
 
-/** Tasks that wait beside an idle master fit nowhere, even if fragments or quotas keep the cluster from being full. */
+export function isFull(figures: Row): boolean {
+  return useOf(figures) >= SATURATED;
+}
+
+/** Tasks that wait beside an idle master get no offer that fits. Fragments explain that only in a well used cluster. */
 function limitOf(evidence: Evidence): Outcome {
   const { figures, seconds } = evidence;
   const { masterCpus = 1, generatorUse = 0, machineUse = 0 } = figures;
@@ -246,7 +250,8 @@ function limitOf(evidence: Evidence): Outcome {
   const startsPromptly = (figures['startLatencyMs.p50'] ?? 0) <= PROMPT_START_MS;
   if (startsPromptly && isFull(figures)) return 'cluster';
   if (hasPausedFor((figures[USUAL_LIMIT.figure] ?? Infinity) / 2, figures)) return 'generator';
-  return startsPromptly && isIdle ? 'cluster' : busiest(evidence);
+  if (!startsPromptly || !isIdle) return busiest(evidence);
+  return useOf(figures) < IDLE ? 'offers' : 'cluster';
 }
 
 function busiest(evidence: Evidence): Outcome {
@@ -272,6 +277,7 @@ export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
   held: 'held',
   master: 'limited by the master',
   cluster: "limited by the cluster's size",
+  offers: 'limited by a lack of usable offers',
   generator: 'limited by the load generator',
   machine: 'limited by the saturated machine',
   inconclusive: 'not enough data',

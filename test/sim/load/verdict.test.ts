@@ -92,8 +92,9 @@ test('a backlog that shrinks only after the last submission has grown', () => {
 test('the verdict names the limit', () => {
   const idle = { masterCpus: 0.1, generatorUse: 0.1 };
   assert.equal(outcomeOf(growing, { clusterUse: 1 }), 'cluster');
-  assert.equal(outcomeOf(growing, idle), 'cluster', 'the tasks fit nowhere');
-  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 20 }), 'cluster', 'others are busy');
+  assert.equal(outcomeOf(growing, { ...idle, clusterUse: 0.7 }), 'cluster', 'the tasks fit into no fragment');
+  assert.equal(outcomeOf(growing, idle), 'offers', 'most of the cluster is free');
+  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 20 }), 'offers', 'others are busy');
   assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 900 }), 'machine', 'it gets no cpu');
   assert.equal(outcomeOf(growing, { clusterUse: 1, 'startLatencyMs.p50': 900 }), 'master', 'its view is out of date');
   assert.equal(outcomeOf(growing, { ...idle, 'startLatencyMs.p50': 900 }), 'master', 'its responses are slow');

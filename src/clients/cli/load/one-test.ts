@@ -12,6 +12,7 @@ import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-setti
 import { checkUnused, countIdleFrameworks, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
 import { readSorters, SorterWatch } from '../../../sim/load/master-sorters.js';
 import type { Objective } from '../../../sim/load/objective.js';
+import { readWaitReason } from '../../../sim/load/wait-reason.js';
 import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
 import { type LoadResult, type Measured, resultOf } from '../../../sim/load/result.js';
 import { runLoad } from '../../../sim/load/run-load.js';
@@ -250,6 +251,7 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     workers,
     readMaster: figures.read,
     readAll: figures.readAll,
+    readWaitReason: () => readWaitReason(request, workload.frameworks),
     onRow(row) {
       void sorters?.update();
       const outlook = outlookText(row, schedule);
