@@ -4,10 +4,8 @@ import { test } from 'node:test';
 import { readAcls } from '../../src/authorizer/acls.js';
 import { createAuthorizer } from '../../src/authorizer/authorizer.js';
 import { mayViewPart } from '../../src/authorizer/viewing.js';
-import { readableBy } from '../../src/protocol/codec/older-peers.js';
 import { JOBS_FRAMEWORK_NAME, JOBS_REMOTE } from '../../src/protocol/job-identity.js';
 import type { FrameworkInfo } from '../../src/protocol/messages/framework.js';
-import type { MessageOf } from '../../src/protocol/messages/messages.js';
 import { ABLE, asAgent, asFramework, type FrameworkPeer, resources, task, World } from './harness.js';
 
 const CLAIM = { name: 'mete jobs', runsJobs: true, principal: 'eve' };
@@ -26,14 +24,13 @@ function controller(world: World, name: string): FrameworkPeer {
   return peer;
 }
 
-/** The framework of a launch, as an agent of protocol version 4 receives it. */
-function onOlderAgent(world: World, framework: FrameworkPeer): FrameworkInfo {
+/** The framework of a launch, as its agent receives it. */
+function onAgent(world: World, framework: FrameworkPeer): FrameworkInfo {
   const agent = world.agent();
   world.settle();
   const [offer] = framework.offers();
   framework.launch(offer!, task('t', offer!));
-  const [message] = readableBy(4, agent.take('RUN_TASK'), (_message, error) => assert.fail(error));
-  return (message as MessageOf<'RUN_TASK'>).frameworkInfo;
+  return agent.takeOne('RUN_TASK').frameworkInfo;
 }
 
 test('the framework of a job controller runs jobs under any name', () => {
@@ -61,18 +58,18 @@ test('an outside framework gains nothing by an update or by resubscribing', () =
   }
 });
 
-test('an older agent gets the name of the jobs only from their framework', () => {
+test('an agent gets the name of the jobs only from their framework', () => {
   const ofJobs = new World();
-  assert.equal(onOlderAgent(ofJobs, controller(ofJobs, JOBS_FRAMEWORK_NAME)).name, 'mete jobs');
+  assert.equal(onAgent(ofJobs, controller(ofJobs, JOBS_FRAMEWORK_NAME)).name, 'mete jobs');
 
   const ofOutsider = new World();
-  assert.equal(onOlderAgent(ofOutsider, ofOutsider.framework(CLAIM)).name, 'mete jobs (external)');
+  assert.equal(onAgent(ofOutsider, ofOutsider.framework(CLAIM)).name, 'mete jobs (external)');
 });
 
-test('after a failover, the master recognizes the jobs that an older agent reports', () => {
+test('after a failover, the master recognizes the jobs that an agent reports', () => {
   const world = new World();
   const frameworks = ['mete jobs', 'other'].map((name, i) => {
-    return { id: asFramework(`F${i}`), name, user: 'nobody', principal: 'eve', failoverTimeoutSeconds: 60 };
+    return { id: asFramework(`F${i}`), name, user: 'nobody', principal: 'eve', failoverTimeoutSeconds: 60, runsJobs: i === 0 };
   });
   const agentInfo = { id: asAgent('S7'), hostname: 'old', port: 5051, resources: resources('cpus:1;mem:64') };
   world.agentLink().send({ type: 'REREGISTER_AGENT', agentInfo, version: '1.11.0', capabilities: ABLE, frameworks });

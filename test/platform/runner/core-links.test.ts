@@ -173,18 +173,14 @@ test('frames after a rejected one are dropped, also queued ones; other connectio
   assert.deepEqual(gone.closed, ['bye']);
 });
 
-test("an older peer's status gets its exit code from its message; that of a current peer is not read", () => {
+test("a peer's status is passed on as it is; its message is not read", () => {
   const { core, connect, events } = setUp();
   core.pressure = 'none';
   const status = { taskId: 't' as TaskId, state: 'TASK_FAILED', message: 'Command exited with status 3' } as const;
-  connect(4).send({ type: 'UPDATE', status });
-  connect(5).send({ type: 'UPDATE', status });
+  connect().send({ type: 'UPDATE', status });
   assert.deepEqual(
     events.map((event) => event.type === 'MessageReceived' && event.message),
-    [
-      { type: 'UPDATE', status: { ...status, exitCode: 3 } },
-      { type: 'UPDATE', status },
-    ],
+    [{ type: 'UPDATE', status }],
   );
 });
 
