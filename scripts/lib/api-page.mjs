@@ -138,9 +138,9 @@ function entryOf(name, node) {
   return [`### ${name}`, prose, body].filter(Boolean).join('\n\n');
 }
 
-/** The exports that are not deprecated, and the options that they name or extend. @param {string} module */
+/** The exports, and the options that they name or extend. @param {string} module */
 function entriesOf(module) {
-  const entries = new Map([...exportsOf(fileAt(module))].filter(([, node]) => !/@deprecated/.test(commentOf(node))));
+  const entries = new Map(exportsOf(fileAt(module)));
   for (const node of [...entries.values()]) {
     const bases = ts.isInterfaceDeclaration(node) ? (node.heritageClauses ?? []) : [];
     const named = ts.isTypeAliasDeclaration(node) ? node.type.getText() : bases.map((base) => base.getText()).join();

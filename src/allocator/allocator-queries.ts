@@ -47,11 +47,6 @@ export abstract class AllocatorQueries {
     return this.returns.state;
   }
 
-  /** @deprecated For subclasses of released versions. Use `settledState`. */
-  protected get state(): AllocatorState {
-    return this.settledState();
-  }
-
   /** The engine in use: 'native' or 'typescript'. */
   get engineName(): string {
     return this.returns.state.program.engine.name;

@@ -250,9 +250,6 @@ export interface RequestIdentity {
   servedUntilMs: number | null;
 }
 
-/** @deprecated Use `RequestIdentity`. */
-export type Ticket = RequestIdentity;
-
 /** A request whose tasks are offered together; see gangs.ts. */
 export interface Gang {
   readonly client: Client;

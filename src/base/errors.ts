@@ -89,9 +89,6 @@ export interface ErrorDetail {
   readonly facts?: ErrorFacts;
 }
 
-/** @deprecated `mend` is the former name of `hint`. */
-export type FormerErrorDetail = Omit<ErrorDetail, 'hint'> & { readonly mend: string };
-
 /** Maximum length of a printed value, in characters. */
 const PRINTED_LIMIT = 120;
 
@@ -117,10 +114,9 @@ export class MeteError extends Error {
   readonly hint: string;
   readonly facts: ErrorFacts;
 
-  constructor(code: ErrorCode, detail: ErrorDetail | FormerErrorDetail) {
-    const { field, cause } = detail;
+  constructor(code: ErrorCode, detail: ErrorDetail) {
+    const { field, hint, cause } = detail;
     const value = IN_SECRET.test(field) ? '(hidden)' : detail.value;
-    const hint = 'hint' in detail ? detail.hint : detail.mend;
     const reason = hidePasswords(detail.reason);
     // Each part may have names that users have chosen.
     const message = escapeControls(`${code}: ${field} ${printValue(value)}: ${reason}; ${hint}`);
@@ -136,11 +132,6 @@ export class MeteError extends Error {
 
   get [IS_METE_ERROR](): true {
     return true;
-  }
-
-  /** @deprecated Use `hint`. */
-  get mend(): string {
-    return this.hint;
   }
 }
 

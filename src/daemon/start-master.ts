@@ -54,7 +54,6 @@ import { jobRoutes } from '../jobs/shell/routes.js';
 import { FileStore, type StoreSettings } from '../jobs/shell/store/file-store.js';
 import { withTickets } from '../jobs/shell/store/job-files.js';
 import { referencesOf } from '../jobs/shell/store/references.js';
-import { reportCoveredVolumes } from '../jobs/shell/store/volume-guard.js';
 import { createWebhooks } from '../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from '../master/shell/history/history.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
@@ -394,7 +393,6 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       store?.start();
       revocations.recover(registrar);
       jobs?.recover(registrar);
-      if (jobs !== null) void reportCoveredVolumes(store, jobs, { log, mayAct });
 
       // Turns run in order, so the core has the registry after this one.
       await new Promise<void>((resolve) => gate.defer(resolve));

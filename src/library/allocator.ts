@@ -3,17 +3,6 @@
  * 'auto' (default: native if it can be loaded, else TypeScript), 'native', 'typescript', or a factory of your own.
  */
 import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocator.js';
-import type {
-  AllocatorOffer,
-  Client as OwnClient,
-  FrameworkRecord as OwnFrameworkRecord,
-  Gang as OwnGang,
-  InverseFilter as OwnInverseFilter,
-  Maintenance as OwnMaintenance,
-  RequestRecord as OwnRequestRecord,
-  RequestIdentity,
-  RoleClients as OwnRoleClients,
-} from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
 import { optionsFor } from '../allocator/snapshot/snapshot.js';
 import {
@@ -27,9 +16,36 @@ import type { EngineFactory } from '../allocator/engine/engine.js';
 import type { EngineChoice } from '../allocator/native/create-engine.js';
 import { engineOfProgram } from './engine-of-program.js';
 
-export * from '../allocator/model.js';
-/** @deprecated Use `RequestIdentity`. */
-export type Ticket = RequestIdentity;
+export type {
+  FaultDomain,
+  Unavailability,
+  Used,
+  UsedOnAgent,
+  OfferFilterOptions,
+  DemandRequest,
+  PlainDemandRequest,
+  QuotaAmounts,
+  DemandState,
+  FrameworkUpdate,
+  FrameworkOptions,
+  AgentUpdate,
+  AgentOptions,
+  AgentBatch,
+  AllocatorOffer,
+  PlannedOffer,
+  HeldResources,
+  ExpectedEnd,
+  ReturnedOffer,
+  InverseOffer,
+  Allocation,
+  OfferRows,
+  TaskColumns,
+  LaunchedTasks,
+  EndedTasks,
+  Filters,
+  InverseOfferResponse,
+  RequestIdentity,
+} from '../allocator/model.js';
 export { compileOfferConstraints, type OfferConstraintLimits } from '../allocator/filters/offer-constraints.js';
 export type { OfferConstraintsFilter } from '../allocator/filters/offer-constraints.js';
 export { RoleTree, type Quota } from '../allocator/roles/role-tree.js';
@@ -62,25 +78,6 @@ export type { Quantities } from '../resources/quantities.js';
 export { popReservation, pushReservation, toUnreserved } from '../resources/transform.js';
 export { Resources } from '../resources/resources.js';
 export { validateRole } from '../resources/role-name.js';
-
-/** @deprecated Use `AllocatorOffer`; in the callbacks of a framework, `OfferMessage`. */
-export type Offer = AllocatorOffer;
-
-// Records of the allocator that released versions exported. No function takes or returns them.
-/** @deprecated Internal. */
-export type Client = OwnClient;
-/** @deprecated Internal. */
-export type FrameworkRecord = OwnFrameworkRecord;
-/** @deprecated Internal. */
-export type Gang = OwnGang;
-/** @deprecated Internal. */
-export type InverseFilter = OwnInverseFilter;
-/** @deprecated Internal. */
-export type Maintenance = OwnMaintenance;
-/** @deprecated Internal. */
-export type RequestRecord = OwnRequestRecord;
-/** @deprecated Internal. */
-export type RoleClients = OwnRoleClients;
 
 /** How an engine is named in options. */
 export type EngineOption = EngineChoice | EngineFactory;

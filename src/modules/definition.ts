@@ -7,9 +7,6 @@
 /** A value, or a promise of it. */
 export type Awaitable<T> = T | { then(done: (value: T) => unknown, failed?: (reason: unknown) => unknown): unknown };
 
-/** @deprecated Use `Awaitable`. */
-export type Later<T> = Awaitable<T>;
-
 /** Resources of one task, which runs in one thread. */
 export interface Needs {
   /** CPUs, with a precision of 0.001. */
@@ -162,15 +159,3 @@ export function defineModule<const Table extends OptionTable, Piece, Part, Sum =
 ): ModuleDefinition<Table, Piece, Part, Sum, Result> {
   return module;
 }
-
-/** @deprecated Use `ModuleDefinition`. */
-export type Job<
-  Table extends OptionTable = OptionTable,
-  Piece = unknown,
-  Part = unknown,
-  Sum = Part,
-  Result = Sum,
-> = ModuleDefinition<Table, Piece, Part, Sum, Result>;
-
-/** @deprecated Use `defineModule`. */
-export const defineJob = defineModule;

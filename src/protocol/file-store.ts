@@ -93,7 +93,7 @@ export function parseStoreUri(uri: string): StoreUri | null {
 /** A client serves the objects of a content at `CLIENT_CONTENTS/DIGEST/OBJECT_DIGEST`. */
 export const CLIENT_CONTENTS = '/mete-contents';
 
-/** The URI of such a content has this name in place of an object. Agents before 0.4.0 get the whole archive there. */
+/** The URI of such a content has this name in place of an object. */
 export const CONTENT_ARCHIVE = '.mete-content.tar';
 
 export interface ClientUri {
@@ -116,8 +116,6 @@ export function isContent({ value }: { readonly value: string }): boolean {
 export interface StoreStatus {
   /** Why the master has no store; null if it has one. */
   readonly unavailable: { readonly reason: string; readonly hint: string } | null;
-  /** The registered agents that cannot fetch from a store. */
-  readonly older_agents: number;
   /** For each principal. */
   readonly quota_bytes: number;
 }

@@ -29,13 +29,6 @@ test('the cause is optional', () => {
   assert.equal('cause' in error, false);
 });
 
-test('`mend`, the former name of `hint`, still works', () => {
-  const error = new MeteError('INTERNAL', { field: 'x', value: 1, reason: 'r', mend: 'm' });
-  assert.equal(error.hint, 'm');
-  assert.equal(error.mend, 'm');
-  assert.match(error.message, /: r; m$/);
-});
-
 test('every code has a status, a retry rule and a one-line summary', () => {
   for (const [code, { httpStatus, retry, summary }] of Object.entries(ERRORS)) {
     assert.match(code, /^[A-Z]+(_[A-Z]+)*$/);

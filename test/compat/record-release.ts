@@ -1,18 +1,14 @@
 /**
- * `record-release.ts NAME` records the schemas, names and stored data of a release, with which later versions must be
- * compatible. Routes are added manually to `names/routes.txt`. `record-release.ts NAME COMMIT` records only the stored
+ * `record-release.ts NAME` records the schemas and stored data of a release, with which later versions must be
+ * compatible. Routes are added manually to `routes.txt`. `record-release.ts NAME COMMIT` records only the stored
  * data, with the program of that commit.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { glob } from 'tinyglobby';
-import { runCli } from '../../src/clients/cli/program.js';
-import * as library from '../../src/index.js';
 import { openGround, PROGRAM } from '../e2e/ground.js';
 import { recordRelease } from '../protocol/released.js';
-import { commandNames, exportedTypes, exportedValues, recordNames, type RunCli, withoutPrivate } from './names.js';
 import { releasedProgram } from './released-program.js';
 import { store } from './stored-data.js';
 
@@ -36,9 +32,6 @@ const [name, commit] = process.argv.slice(2);
 if (name === undefined) throw new Error('name the release: npm run record-release -- 0.2.0');
 if (commit === undefined) {
   recordRelease();
-  recordNames('exports', withoutPrivate(exportedValues(library), await glob('src/**/*.ts')));
-  recordNames('types', exportedTypes('src/index.ts'));
-  recordNames('commands', await commandNames(runCli as RunCli));
   await recordData(name, PROGRAM);
 } else {
   const released = await releasedProgram(commit);

@@ -10,11 +10,11 @@ const KIND = FAST.missing === false ? FAST : PORTABLE;
 const SECRET = 'known to frameworks only';
 
 const JOB = `
-import { defineJob } from 'mete';
+import { defineModule } from 'mete';
 const failing = (to) => {
   throw new Error(\`no piece may end at \${to}\`);
 };
-export default defineJob({
+export default defineModule({
   name: 'sum',
   needs: { cpus: 0.5, memMb: 32 },
   options: { broken: { type: 'flag', default: false, about: 'fail' } },

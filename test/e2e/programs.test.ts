@@ -11,8 +11,8 @@ import { countedBySystem } from './words.js';
 
 /** Prints the uid of its tasks. */
 const UID_MODULE = `
-import { defineJob } from 'mete';
-export default defineJob({
+import { defineModule } from 'mete';
+export default defineModule({
   name: 'uid',
   needs: { cpus: 0.5, memMb: 64 },
   split: () => ({ units: 1, unit: 'numbers', piece: () => 0 }),

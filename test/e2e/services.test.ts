@@ -146,8 +146,8 @@ forEachSetup((setup) => {
       `
       import { existsSync } from 'node:fs';
       import { setTimeout } from 'node:timers/promises';
-      import { defineJob } from 'mete';
-      export default defineJob({
+      import { defineModule } from 'mete';
+      export default defineModule({
         name: 'patient',
         needs: { cpus: 0.1, memMb: 32 },
         takesInput: true,

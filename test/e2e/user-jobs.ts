@@ -5,7 +5,7 @@
 
 /** Counts lines by their length in characters: `length count`. Uses types and the helpers of `mete`. */
 export const LINE_LENGTHS_TS = `
-import { byteWork, defineJob, linesOf, rangesOf, type BytePiece, type RunContext } from 'mete';
+import { byteWork, defineModule, linesOf, rangesOf, type BytePiece, type RunContext } from 'mete';
 
 const OPTIONS = { least: { type: 'integer', default: 0, min: 0, about: 'shorter lines do not count' } } as const;
 type Lengths = Map<number, number>;
@@ -20,7 +20,7 @@ function run(piece: BytePiece, context: RunContext<{ readonly least: number }>):
   return lengths;
 }
 
-export default defineJob({
+export default defineModule({
   name: 'line-lengths',
   needs: { cpus: 0.5, memMb: 64 },
   takesInput: true,

@@ -46,9 +46,9 @@ test('a module with named exports gets a default export; its imports are bundled
 test('TypeScript modules work, and the import of mete adds only the API for modules', async () => {
   const job = module(
     'typed.ts',
-    `import { defineJob, byteWork } from 'mete';
+    `import { defineModule, byteWork } from 'mete';
     interface Piece { ranges: readonly number[] }
-    export default defineJob({ name: 'typed', needs: { cpus: 1, memMb: 1 }, split: (inputs) => byteWork(inputs),
+    export default defineModule({ name: 'typed', needs: { cpus: 1, memMb: 1 }, split: (inputs) => byteWork(inputs),
       run: (piece: Piece): number => piece.ranges.length, merge: (a, b: number) => a + b });`,
   );
   const bundle = await bundleModule(job, root);

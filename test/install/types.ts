@@ -7,7 +7,7 @@ import type { Project } from './project.js';
 
 const PROGRAMS = {
   'module.mts': `
-import { connect, defineJob, HierarchicalAllocator, type Scheduler, SchedulerDriver, startAgent } from 'mete';
+import { connect, defineModule, HierarchicalAllocator, type Scheduler, SchedulerDriver, startAgent } from 'mete';
 import { parseResources } from 'mete/allocator';
 import { testCluster } from 'mete/testing';
 const { masters } = await testCluster({ agents: 2 });
@@ -26,7 +26,7 @@ const scheduler: Scheduler = {
 const driver = new SchedulerDriver(scheduler, { masters: ['a:1'], frameworkInfo: { user: 'u', name: 'n' } });
 driver.call({ type: 'SUPPRESS', roles: ['a'] });
 new HierarchicalAllocator({ engine: 'typescript' }).run(0);
-export default defineJob({
+export default defineModule({
   name: 'sum',
   needs: { cpus: 1, memMb: 32 },
   split: () => ({ units: 10, unit: 'numbers', piece: (from: number, to: number) => [from, to] }),

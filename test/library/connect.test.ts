@@ -95,10 +95,10 @@ test('exec copies folders with their modes and links, and without what is ignore
   assert.equal((await cluster.exec('[ data/run -ot data/large ]', { files: [folder] })).exitCode, 0);
 });
 
-test('exec keeps the paths of files, and a base name that only one has', async () => {
+test('exec keeps the paths of files', async () => {
   const files = ['docs/README.md', 'bench/README.md', 'docs/run/files.md'];
-  const { stdout } = await cluster.exec('cmp files.md docs/run/files.md && echo *.md */*.md', { files });
-  assert.equal(stdout, 'files.md bench/README.md docs/README.md\n');
+  const { stdout } = await cluster.exec('echo *.md */*.md */*/*.md', { files });
+  assert.equal(stdout, '*.md bench/README.md docs/README.md docs/run/files.md\n');
 });
 
 test('exec runs commands with files, and returns output and exit code', async () => {

@@ -69,7 +69,14 @@ test('an agent gets the name of the jobs only from their framework', () => {
 test('after a failover, the master recognizes the jobs that an agent reports', () => {
   const world = new World();
   const frameworks = ['mete jobs', 'other'].map((name, i) => {
-    return { id: asFramework(`F${i}`), name, user: 'nobody', principal: 'eve', failoverTimeoutSeconds: 60, runsJobs: i === 0 };
+    return {
+      id: asFramework(`F${i}`),
+      name,
+      user: 'nobody',
+      principal: 'eve',
+      failoverTimeoutSeconds: 60,
+      runsJobs: i === 0,
+    };
   });
   const agentInfo = { id: asAgent('S7'), hostname: 'old', port: 5051, resources: resources('cpus:1;mem:64') };
   world.agentLink().send({ type: 'REREGISTER_AGENT', agentInfo, version: '1.11.0', capabilities: ABLE, frameworks });

@@ -8,14 +8,14 @@ import * as testing from '../../src/library/testing/testing.js';
 const page = apiPage();
 const entryOf = (name: string): string => page.split(`\n### ${name}\n`)[1]?.split('\n##')[0] ?? '';
 
-test('every exported value has an entry, unless it is deprecated', () => {
+test('every exported value has an entry', () => {
   assert.deepEqual(
     Object.keys({ ...library, ...testing }).filter((name) => entryOf(name) === ''),
-    ['defineJob'],
+    [],
   );
 });
 
-test('entries have comments and inherited members, but no code and nothing private or deprecated', () => {
+test('entries have comments and inherited members, but no code and nothing private', () => {
   assert.match(entryOf('connect'), /^Connects to a cluster\.[^]*^function connect\(.*\): Promise<Cluster>;$/m);
   assert.match(entryOf('HierarchicalAllocator'), /^ {2}addAgent\(.*;$/m);
   assert.match(entryOf('CallOptions'), /^interface CallOptions extends TaskOptions /m);

@@ -201,7 +201,7 @@ function rejection(address: string, path: string, { status, text, facts, limit }
 }
 
 const REJECTION_HINTS = {
-  NOT_FOUND: 'the object may be gone, or the master is an older version',
+  NOT_FOUND: 'the object may be gone',
   NOT_AVAILABLE: 'resolve this conflict, then retry',
   FORBIDDEN: 'to take it over, the principal needs manage_jobs for its role',
   INVALID_ARGUMENT: 'correct the request',

@@ -4,7 +4,7 @@ import { hostPort } from '../../base/host-port.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { changeOf, changeText, notifyText } from '../../protocol/job-changes.js';
 import type { DrainedTask, InstanceView, JobSummary, JobView, VersionView } from '../../protocol/job-responses.js';
-import { launchTimeOf } from '../../protocol/legacy-text.js';
+import { launchMsIn } from '../../protocol/launch-time.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
@@ -66,11 +66,15 @@ export function tasksSince(job: Pick<JobView, 'created' | 'first_launch'>): numb
   return job.first_launch ?? job.created;
 }
 
+function launchTimeOf({ launched, id }: TaskJson): number {
+  return launched ?? launchMsIn(id) / 1000;
+}
+
 /** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
 export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = tasksSince(job)): TaskJson[] {
   const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}`);
   // `first_launch` comes from an id. A restored master has other times only from agents, whose clocks may be behind.
-  const timeOf = (task: TaskJson): number => launchTimeOf(since < job.created ? { id: task.id } : task);
+  const timeOf = (task: TaskJson): number => (since < job.created ? launchMsIn(task.id) / 1000 : launchTimeOf(task));
   const recent = own.filter((task) => timeOf(task) >= Math.floor(since * 1000) / 1000);
   return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchTimeOf(a) - launchTimeOf(b));
 }

@@ -7,9 +7,8 @@ import { parseIndices, printIndices } from '../../base/index-set.js';
 import type { HistoryTaskJson, HistoryTasksJson } from '../../protocol/history-responses.js';
 import { JOBS_FRAMEWORK_NAME } from '../../protocol/job-identity.js';
 import type { InstanceView, JobView } from '../../protocol/job-responses.js';
-import { exitInResponse, withOfJob } from '../../protocol/legacy-text.js';
 import type { AgentJson, AgentListJson, TaskJson } from '../../protocol/master-responses.js';
-import { viewExit } from '../../protocol/messages/command-exit.js';
+import { exitInResponse, viewExit } from '../../protocol/messages/command-exit.js';
 import { rangeTaskOf } from '../../protocol/messages/ranges.js';
 import { frameworkOfInstance, indexOf, instanceTasks, latestTasks, tasksSince } from '../columns/jobs.js';
 import type { ReadMaster } from './read-master.js';
@@ -55,7 +54,7 @@ export async function pastTasks(
     for (;;) {
       const query = new URLSearchParams({ ...parameters, ...page }).toString();
       const { tasks: records = [], next } = (await request(`/history/tasks?${query}`)) as Partial<HistoryTasksJson>;
-      tasks.push(...records.map(withOfJob).map(taskOfRecord));
+      tasks.push(...records.map(taskOfRecord));
       if (next === undefined || areEnough(tasks)) return tasks;
       page = { limit: String(PAGE_TASKS), after: next };
     }

@@ -1,6 +1,5 @@
 /** Searches the tasks in the master's memory. */
 import type { JobView } from '../../protocol/job-responses.js';
-import { withOfJob } from '../../protocol/legacy-text.js';
 import type { TaskJson, TaskListJson } from '../../protocol/master-responses.js';
 import { frameworksOfJob, instanceTasks, tasksSince } from '../columns/jobs.js';
 import type { ReadMaster } from './read-master.js';
@@ -22,8 +21,7 @@ export async function searchTasks(
   limit = FEW_TASKS,
 ): Promise<TaskListJson> {
   const query = new URLSearchParams({ ...filter, limit: String(limit) }).toString();
-  const response = (await request(`/tasks/${list}?${query}`)) as TaskListJson;
-  return { ...response, tasks: response.tasks.map(withOfJob) };
+  return (await request(`/tasks/${list}?${query}`)) as TaskListJson;
 }
 
 /** The matching tasks of all lists. */

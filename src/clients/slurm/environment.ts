@@ -123,12 +123,6 @@ function tresPerTask(options: Options): string | undefined {
   return items.join(',') || undefined;
 }
 
-/** The patterns of `jobEnvironment` for a master before 0.3.0, which refuses `%S`, `%E`, `%P` and `%I`. */
-export function formerPatterns(patterns: JobSpec['envPatterns'] = {}): Record<string, string> {
-  const known = Object.entries(patterns).filter(([, pattern]) => !['%S', '%E', '%P'].includes(pattern));
-  return Object.fromEntries(known.map(([name, pattern]) => [name, pattern === '%I' ? '%G' : pattern]));
-}
-
 /** `indices`: those of an array. */
 export function jobEnvironment(
   options: Options,

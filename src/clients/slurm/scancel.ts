@@ -6,7 +6,7 @@ import { ownUser } from '../../base/own-user.js';
 import type { CallerJson, JobRecord } from '../../protocol/job-records.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import { type JobSummary, pendingStopText } from '../../protocol/job-responses.js';
-import { type MasterClient, unlessNotFound } from '../cli/master-client.js';
+import { type MasterClient } from '../cli/master-client.js';
 import { connect, NUMBERS_PER_REQUEST, readJobs, withJobUser } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { type Environment, jobUser } from './environment.js';
@@ -56,11 +56,6 @@ function isOfSlurm(row: JobRow): boolean {
   return labelOf(row, 'tasks') !== undefined;
 }
 
-/** Masters before 0.4.0 do not say it. */
-async function callerOf(request: MasterClient): Promise<CallerJson | null> {
-  return (await unlessNotFound(request('/permissions/caller'))) as CallerJson | null;
-}
-
 /** The active rows that the ids and filters select. Filters alone select the caller's, unless they name another user. */
 async function selectRows(
   request: MasterClient,
@@ -70,7 +65,7 @@ async function selectRows(
 ): Promise<{ jobs: JobRecord[]; rows: JobRow[] }> {
   const states = readStates(options.list('state') ?? ['ALL']);
   const own = await withJobUser(request, environment);
-  const caller = ids === undefined ? await callerOf(request) : null;
+  const caller = ids === undefined ? ((await request('/permissions/caller')) as CallerJson) : null;
   const principal = caller?.principal ?? null;
   // Without authentication root is the operator, as in Slurm.
   const isOperator = caller !== null && (principal === null ? jobUser(environment) === 'root' : caller.operator);

@@ -2,7 +2,6 @@
 import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
 import { printableCell } from '../../base/printable.js';
-import { hasInstanceMessage } from '../../protocol/legacy-text.js';
 import type { CommandContext } from '../cli/context.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
@@ -39,7 +38,7 @@ function linesOfJob(row: JobRow, timeFormat: string | undefined): string[] {
   const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
   const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
   // The message of an array may be about the end of another member.
-  const waiting = row.state === 'PENDING' && !(index !== null && hasInstanceMessage(job)) ? job.message : '';
+  const waiting = row.state === 'PENDING' && !(index !== null && job.instance_message) ? job.message : '';
   return [
     `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
     `UserId=${field('username')}(${field('userid')}) GroupId=${field('groupname')}(${field('groupid')})`,
@@ -171,9 +170,7 @@ async function update(words: readonly string[], context: CommandContext): Promis
     if (!rows.some(isActive)) throw refused('job', number, 'it has ended');
     if (!isWhole(job, rows)) throw refused('job', number, 'update takes only the whole array');
 
-    // A master of 0.2.0 has only the route for the duration.
-    const changes = changesFor(job);
-    await request(`/jobs/${number}/${Object.keys(changes).join() === 'duration' ? 'duration' : 'adjust'}`, changes);
+    await request(`/jobs/${number}/adjust`, changesFor(job));
   }
 }
 

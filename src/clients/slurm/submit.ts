@@ -2,18 +2,16 @@
 import { resolve } from 'node:path';
 import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { defined } from '../../base/defined.js';
-import { MeteError } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import { MAX_NICE } from '../../protocol/job-limits.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
-import { refusesEnvPattern, refusesNice, withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { submitOnce } from '../cli/jobs/managed/submit-once.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
 import { checkClusters, withJobUser } from './cluster.js';
 import { dependenciesOf, type Follower, isSingleton } from './dependencies.js';
-import { asText, type Environment, formerPatterns, jobEnvironment, jobRole, jobUser } from './environment.js';
+import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused, SlurmError } from './errors.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
 import { readMoment } from './moments.js';
@@ -172,33 +170,16 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   };
 }
 
-/** Repeats a submission without what an older master refuses. */
-async function post(request: MasterClient, query: string, job: NewJob): Promise<unknown> {
-  try {
-    return await submitOnce(request, job, query);
-  } catch (error) {
-    if (!(error instanceof MeteError)) throw error;
-    if (refusesEnvPattern(error.reason))
-      return submitOnce(request, { ...job, envPatterns: formerPatterns(job.envPatterns) }, query);
-
-    const { nice, ...rest } = job;
-    if (nice === undefined || !refusesNice(error.reason)) throw error;
-
-    const summary = (await post(request, query, rest)) as JobSummary;
-    return { ...summary, warning: summary.warning ?? '--nice has no effect, since the master is older than 0.4.0' };
-  }
-}
-
 export async function submit(
   request: MasterClient,
   job: NewJob,
   options: Options,
 ): Promise<JobSummary & { number: number }> {
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
-  const summary = (await post(request, singleton, job)) as JobSummary & { number: number };
+  const summary = (await submitOnce(request, job, singleton)) as JobSummary & { number: number };
 
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
-  const { shortage = null } = withShortage(summary);
+  const { shortage = null } = summary;
   if (shortage === null) return summary;
   const suitable = `${shortage.limit === 'max_per_agent' ? shortage.room : 'fewer'} that are suitable`;
   return {

@@ -166,7 +166,7 @@ async function unpackContent(
   await runTool('tar', UNPACK_CONTENT, { ...tool, input });
   await ensureTimes(tool.directory, entries);
 
-  // Without a file, `extract` is meant for older agents, which take the content of a client for an archive.
+  // Clients of 0.7.0 set `extract` on all their contents, which have no file.
   if (uri.extract === true && uri.outputFile !== undefined) await extractFile(uri, nameOf(uri, { path: '' }), tool);
 }
 

@@ -144,8 +144,6 @@ export type ControllerEvent =
   | { readonly type: 'JobTakenOver'; readonly at: number; readonly name: string }
   /** `handOver` has moved these jobs to this controller. */
   | { readonly type: 'JobsInherited'; readonly at: number; readonly names: readonly string[] }
-  /** The files of this description of a job have something at the path of its volume. */
-  | { readonly type: 'VolumeCovered'; readonly at: number; readonly spec: JobSpec }
   | { readonly type: 'JobsStored'; readonly at: number; readonly write: number }
   | { readonly type: 'AgentsChanged'; readonly at: number; readonly list: AgentList }
   /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */

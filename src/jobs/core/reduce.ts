@@ -37,7 +37,6 @@ import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
 import { announceLimit, sendLimit, withholdStaleLimit } from './time-limits.js';
 import { type OwnTimer, TIMERS } from './timers.js';
 import { continueUpdates, continueUpdateSoon } from './update.js';
-import { volumeCovered } from './volumes.js';
 import { awaitBegin, checkWaiting, unplacedTimerFired } from './waiting.js';
 
 /** A framework that the master rejects subscribes again after this time. */
@@ -59,7 +58,6 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
   else if (event.type === 'PermissionsChanged') permissionsChanged(state, effects);
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
   else if (event.type === 'JobsInherited') inherited(state, event.names, effects);
-  else if (event.type === 'VolumeCovered') volumeCovered(state, event.spec, effects);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
   else if (event.type === 'AgentsChanged') agentsChanged(state, event.list, effects);

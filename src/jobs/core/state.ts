@@ -170,8 +170,6 @@ export interface Job {
   crash: { readonly text: string; readonly atMs: number } | null;
   /** Indices that were found on an agent that violates the constraints; they may have moved since. */
   misplaced?: Set<number>;
-  /** A description of it whose files have something at the path of its volume. */
-  coveringSpec?: JobSpec;
   /** Failed attempts to deliver its first notification. */
   attempts: number;
   /** Its first notification is being delivered. */

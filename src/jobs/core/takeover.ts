@@ -92,7 +92,6 @@ export function handOver({ state: from, job }: ForeignJob, to: ControllerState, 
   recoverJob(to, entryFor(job, to.principal, credential));
   const moved = to.jobs.get(name)!;
   moved.restarts = job.restarts ?? 0;
-  if (job.coveringSpec !== undefined) moved.coveringSpec = job.coveringSpec;
 
   forgetJob(from, name);
   // The job keeps running, so it is not archived.

@@ -42,7 +42,7 @@ import {
 import { unreportedStops } from './stops.js';
 import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
-import { coveredVolumeText, idOf } from './volumes.js';
+import { idOf } from './volumes.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
   blocked: 'WAITING',
@@ -183,7 +183,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
 
 /** What the owner of a job must look into, although the job may run. */
 export function noticeOf(state: ControllerState, job: Job): string {
-  const texts = [coveredVolumeText(job), unadoptedText(state, job), keptSizeText(state, job)];
+  const texts = [unadoptedText(state, job), keptSizeText(state, job)];
   return texts.filter((text) => text !== '').join('; ');
 }
 

@@ -15,7 +15,6 @@ import { Resources } from '../../resources/resources.js';
 import { isPlain } from '../../resources/task-resources.js';
 import type { AgentList } from './agent-watch.js';
 import { changedFields } from './changed-fields.js';
-import type { ControllerEffects } from './events.js';
 import { updateRequest } from './instances.js';
 import { templateOn } from './layout.js';
 import { notify } from './notify.js';
@@ -146,24 +145,4 @@ export function checkVolumes(
 
 export function hasSameFilesAndVolume(spec: JobSpec, other: JobSpec): boolean {
   return !changedFields(spec, other).some((name) => name === 'files' || name === 'volume');
-}
-
-/** The warning for a job whose files have something at the path of its volume; empty for other jobs. */
-export function coveredVolumeText({ coveringSpec, stored: { spec } }: Job): string {
-  if (coveringSpec === undefined || !hasSameFilesAndVolume(coveringSpec, spec)) return '';
-
-  const { path } = spec.volume!;
-  return (
-    `its files contain ${path}, the path of its volume: an instance that an agent before 0.3.0 has started writes ` +
-    `to its sandbox instead, and loses that data when it ends; save the data, then send the files without ${path}`
-  );
-}
-
-export function volumeCovered(state: ControllerState, spec: JobSpec, effects: ControllerEffects): void {
-  const job = state.jobs.get(spec.name);
-  if (job === undefined || job.coveringSpec !== undefined || !hasSameFilesAndVolume(spec, job.stored.spec)) return;
-
-  job.coveringSpec = spec;
-  notify(state, job, 'failing', coveredVolumeText(job));
-  effects.push({ type: 'Log', level: 'warn', text: 'the files of a job cover its volume', fields: { job: spec.name } });
 }

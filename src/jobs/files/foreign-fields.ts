@@ -150,8 +150,8 @@ export function filesIn(job: Fields, nameFields: readonly string[]): JobFile[] {
   ];
 }
 
-/** Both schedulers set it to the hostname of the agent. Masters of earlier versions do not set `METE_HOST`. */
-export const HOST_ASSIGNMENT = 'HOST=${METE_HOST:-$(uname -n)}';
+/** Both schedulers set it to the hostname of the agent. */
+export const HOST_ASSIGNMENT = 'HOST=$METE_HOST';
 
 /** Sets variables before a command line. Their values are known only when the task starts. */
 export function withVariables(command: string, assignments: readonly string[]): string {

@@ -13,7 +13,6 @@ import { reduceController } from '../core/reduce.js';
 import type { foundNames } from '../core/restore/findings.js';
 import type { ControllerState } from '../core/state.js';
 import { handOver } from '../core/takeover.js';
-import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { JobOperation, StoredJob, StoredRestore } from '../../protocol/stored/jobs.js';
 import type { RegistrySpace } from '../../platform/storage/registrar.js';
@@ -94,8 +93,6 @@ export interface JobControllers {
    * again.
    */
   call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[], retry?: () => void): void;
-  /** Warns the owner of a job that the files of this description have something at the path of its volume. */
-  reportCoveredVolume(spec: JobSpec): void;
   /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
   onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
@@ -257,14 +254,6 @@ class Controllers implements JobControllers {
       from.push({ type: 'JobTakenOver', at: from.now(), name: job.stored.spec.name });
     }
     to.push({ type: 'JobsInherited', at: to.now(), names: jobs.map(({ job }) => job.stored.spec.name) });
-  }
-
-  reportCoveredVolume(spec: JobSpec): void {
-    const found = this.find(spec.name);
-    if (found === undefined || this.hasStopped) return;
-
-    const controller = this.controllerOf(found.state.principal);
-    controller.push({ type: 'VolumeCovered', at: controller.now(), spec });
   }
 
   onServiceChange(listener: (name: string) => void): () => void {

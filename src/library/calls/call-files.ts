@@ -2,11 +2,10 @@
  * The option `files` of `run`, `map` and `exec`. Each call checks its files, so an edit before it always arrives.
  * Unchanged files are neither listed nor packed again. They keep their URI, and so calls keep their executors.
  */
-import { basename, resolve } from 'node:path';
 import { MIB } from '../../base/size.js';
 import { pathsFile } from '../../framework/modules/shell/sent-files.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
-import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/shell/local-tree.js';
+import { readTree } from '../../framework/task/shell/local-tree.js';
 import { missingPackages } from '../../framework/task/shell/node-packages.js';
 import { PathStamps } from '../../framework/task/shell/path-stamps.js';
 import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
@@ -37,20 +36,6 @@ export function sentFiles(paths: readonly string[], options?: Parameters<typeof 
   checkPaths(paths);
   const sources = paths.map((path) => ({ field: 'files', path, base: '.' }));
   return [...readTree(sources, options)];
-}
-
-/** Programs for 0.2.0 expect each path of `exec` under its base name, so that is a link if it is free. */
-function baseNameLinks(paths: readonly string[], entries: readonly TreeEntry[]): TreeEntry[] {
-  const taken = new Set([...RESERVED_NAMES, '', ...entries.map(({ name }) => name.split('/')[0])]);
-
-  const links = new Map<string, TreeEntry>();
-  for (const given of paths) {
-    const path = resolve(given);
-    const name = basename(path);
-    if ((links.get(name)?.path ?? path) !== path) taken.add(name);
-    links.set(name, { kind: 'link', name, path, mode: 0o777, bytes: 0, target: nameInSandbox(given) || '.' });
-  }
-  return [...links.values()].filter(({ name }) => !taken.has(name));
 }
 
 /** The time of a folder also changes with files that are ignored, so it does not count. */
@@ -102,7 +87,7 @@ export class CallFiles {
     const stamps = new PathStamps();
     const warn = (text: string): void => this.log('warn', text);
     const tree = sentFiles(paths, { warn, observe: (path) => stamps.add(path) });
-    const entries = [...tree, ...(use === 'command' ? baseNameLinks(paths, tree) : pathsFile(paths))];
+    const entries = use === 'command' ? tree : [...tree, ...pathsFile(paths)];
 
     // The former stamps are checked after the new ones were taken, so that no edit falls between them.
     if (former !== undefined && former.stamps.changes() !== 'files' && factsOf(former.entries) === factsOf(entries)) {

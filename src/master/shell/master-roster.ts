@@ -59,19 +59,15 @@ function addressOf(info: MasterInfo): string {
   return hostPort(host, port);
 }
 
-/** Masters before 0.3.0 report only their release, at `/version`. */
 export async function requestReport(
   tls: TlsIdentity | null,
   address: string,
   signal: AbortSignal,
 ): Promise<MasterReport> {
-  for (const path of ['/masters/self', '/version']) {
-    const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;
-    const response = await sendRequest(tls, url, { server: 'master', signal });
-    const text = await response.text();
-    if (response.ok) return { ...(JSON.parse(text) as MasterReport) };
-  }
-  return {};
+  const url = `${tls === null ? 'http' : 'https'}://${address}/masters/self`;
+  const response = await sendRequest(tls, url, { server: 'master', signal });
+  const text = await response.text();
+  return response.ok ? { ...(JSON.parse(text) as MasterReport) } : {};
 }
 
 export class MasterRoster {

@@ -61,34 +61,31 @@ export async function readRemoteFile({ from, to, ...source }: RemoteRead): Promi
   await receive(source, '', { range: rangeHeader(from, to) }, isWanted);
 }
 
-/** Reads a directory as a tar archive. Throws as `readRemoteFile`; agents before 0.4.0 respond with 404. */
+/** Reads a directory as a tar archive. Throws as `readRemoteFile`. */
 export function readRemoteArchive(source: RemoteSource): Promise<void> {
   return receive(source, '', {}, ({ statusCode }) => statusCode === 200, 'archive');
 }
 
 /**
- * Reads the next part of a log. Resolves to the position after it, which is the requested one at the end of the log, or
- * to null for an agent of a former release. Throws as `readRemoteFile`.
+ * Reads the next part of a log. Resolves to the position after it, which is the requested one at the end of the log.
+ * Throws as `readRemoteFile`.
  */
 export async function readRemoteLog(
   source: Omit<RemoteSource, 'onData'>,
   { position, length }: LogRequest,
   onData: TakeLog,
-): Promise<number | null> {
-  let end: number | null = null;
+): Promise<number> {
+  let end = NaN;
   const isWanted = ({ statusCode, headers }: IncomingMessage): boolean => {
-    const start = headers[POSITION_HEADER];
-    if (statusCode === 200 && start !== undefined) end = Number(start);
-    return end !== null;
+    end = Number(headers[POSITION_HEADER]);
+    return statusCode === 200 && !Number.isNaN(end);
   };
   const take: TakeData = (bytes) => {
-    end! += bytes.length;
-    return onData(bytes, end!);
+    end += bytes.length;
+    return onData(bytes, end);
   };
   const query = `&position=${position}${length === undefined ? '' : `&length=${length}`}`;
-  // A former release ignores the position, and has no data at the last possible offset.
-  const headers = { range: rangeHeader(Number.MAX_SAFE_INTEGER) };
-  await receive({ ...source, onData: take }, query, headers, isWanted);
+  await receive({ ...source, onData: take }, query, {}, isWanted);
   return end;
 }
 

@@ -32,6 +32,11 @@ export function viewExit({ exitCode, signal }: CommandExit): ExitJson {
   return { exit_code: exitCode ?? null, signal: signal ?? null };
 }
 
+export function exitInResponse({ exit_code: exitCode = null, signal = null }: Partial<ExitJson>): CommandExit {
+  if (signal !== null) return { signal };
+  return exitCode === null ? NO_EXIT : { exitCode };
+}
+
 /** The status that a shell reports for an exit: 137 for SIGKILL. Undefined if there is no exit. */
 export function shellStatusOf({ exitCode, signal }: CommandExit): number | undefined {
   return signal === undefined ? exitCode : 128 + signal;

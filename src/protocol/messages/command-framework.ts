@@ -13,7 +13,5 @@ export function commandFramework(command: string): { readonly name: string; read
 
 /** The name of the command that a framework runs, or else that of the framework. */
 export function workNameOf({ name, labels }: { readonly name: string; readonly labels?: readonly Label[] }): string {
-  // Clients of protocol version 3 and older set no label.
-  const isFormerCommand = name.startsWith(NAME_PREFIX) && name !== NAME_PREFIX;
-  return labelValue(labels, COMMAND_LABEL) ?? (isFormerCommand ? name.slice(NAME_PREFIX.length) : name);
+  return labelValue(labels, COMMAND_LABEL) ?? name;
 }

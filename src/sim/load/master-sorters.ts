@@ -8,13 +8,13 @@ export type ReportedSorters = Readonly<Record<SorterOption, SorterJson>>;
 
 type Request = (path: string) => Promise<unknown>;
 
-/** Null if the caller may not view the master's flags, or the master is older than 0.5.0. Throws MeteError. */
+/** Null if the caller may not view the master's flags. Throws MeteError. */
 export async function readSorters(request: Request): Promise<ReportedSorters | null> {
   try {
     const { roles, frameworks } = (await request('/sorters')) as SortersJson;
     return { roleSorter: roles, frameworkSorter: frameworks };
   } catch (error) {
-    if (error instanceof MeteError && ['NOT_FOUND', 'FORBIDDEN', 'NOT_AUTHENTICATED'].includes(error.code)) return null;
+    if (error instanceof MeteError && ['FORBIDDEN', 'NOT_AUTHENTICATED'].includes(error.code)) return null;
     throw error;
   }
 }

@@ -47,9 +47,9 @@ test('after a failover, mete jobs says why a job that runs is STARTING', async (
   assert.equal((await meteIn({}, 'jobs', '--master', master)).err, '');
 });
 
-test('after a failover, mete jobs says why a healthy service has no running instance', async (t) => {
+test('after a failover, mete jobs says why a service has no running instance', async (t) => {
   const job = { name: 'web', role: '*', service: true, count: 2, next_run: null, message: '', created: 1 };
-  const jobs = [{ ...job, state: 'RUNNING', running: 0, healthy: 2 }];
+  const jobs = [{ ...job, state: 'STARTING', running: 0, healthy: 0 }];
   const master = await masterWith(t, (path) => (path === '/jobs' ? { jobs } : { tasks: [], awaited_agents: 2 }));
   const { err } = await meteIn({}, 'jobs', '--master', master);
   assert.match(err, /^mete: 2 agents have not reregistered since the failover; /);

@@ -102,8 +102,7 @@ test('a request waits out an election, and a change reaches the new leader once'
       if (url === '/health') return void response.end();
       seen.push(method);
       if (seen.length === 1) response.writeHead(307, { location: `//${dead}${url}` }).end();
-      else if (seen.length === 2) response.writeHead(503).end('No leader elected');
-      else if (seen.length === 3) response.writeHead(503, { 'mete-error': '{"kind":"NO_LEADER"}' }).end('wait');
+      else if (seen.length <= 3) response.writeHead(503, { 'mete-error': '{"kind":"NO_LEADER"}' }).end('wait');
       else response.end('"done"');
     });
 

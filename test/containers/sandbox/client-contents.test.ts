@@ -47,12 +47,6 @@ test('only the clients of one principal share cached parts', async (t) => {
   }
 });
 
-test('an agent that takes the URI for that of an archive gets the same files', async (t) => {
-  const uri = await serve(t);
-  const sandbox = await agent(t)([{ ...uri, value: uri.value.replace('#', '?plain#') }]);
-  assert.deepEqual([readdirSync(sandbox), readFileSync(join(sandbox, 'a'), 'utf8')], [['a'], 'sent']);
-});
-
 test('a response that is larger than any object is rejected', async (t) => {
   const server = createServer((_request, response) => response.end(Buffer.alloc(MAX_OBJECT_BYTES + 1)));
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -22,8 +22,6 @@ class Log {
   readonly directory = mkdtempSync(join(tmpdir(), 'mete-log-'));
   readonly file = join(this.directory, 'stdout');
   readonly source: LogSource = {
-    size: () => assert.fail('the agent knows positions'),
-    read: () => assert.fail('the agent knows positions'),
     readLog: async (path, { position, length }, onData) => {
       const part = await readLogPart(files, path, position, length);
       const end = part.position + part.data.length;

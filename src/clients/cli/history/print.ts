@@ -1,5 +1,4 @@
 /** Requests the history and prints it. Tasks come a page at a time, so an export may have any size. */
-import { MeteError } from '../../../base/errors.js';
 import type { SharedColumn } from '../../columns/column.js';
 import {
   explanationOf,
@@ -52,13 +51,8 @@ const WIDE_COLUMNS = 120;
 /** Explanations are cut after so many lines. */
 const EXPLANATION_LINES = 3;
 
-/** Earlier versions answer every path below /history with the samples of their charts. Throws MeteError. */
 async function requestHistory<T extends PeriodJson>(request: MasterClient, path: string): Promise<T> {
-  const response = (await request(`/history/${path}`)) as T;
-  if (typeof response.begin === 'number') return response;
-  const reason = 'this version of mete keeps no history';
-  const hint = 'upgrade the master, or use mete tasks';
-  throw new MeteError('NOT_FOUND', { field: 'master', value: undefined, reason, hint });
+  return (await request(`/history/${path}`)) as T;
 }
 
 export async function hasTasksNamed(request: MasterClient, name: string): Promise<boolean> {

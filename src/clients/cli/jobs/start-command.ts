@@ -26,7 +26,6 @@ import { scriptOf } from './files/script-of.js';
 import {
   checkFields,
   connectJobs,
-  hasOlderPeers,
   type JobClient,
   specOf,
   startDetached,
@@ -42,8 +41,8 @@ export interface CommandRequest {
   readonly task: Task;
   /** `--name`, if it is given. */
   readonly name: string | undefined;
-  /** With `--detach`: the driver that runs it on a cluster with older peers. */
-  readonly driver: Omit<DetachedJob, 'inputs' | 'files' | 'refusal'> | null;
+  /** With `--detach`: the driver that runs it on a master with `--no-jobs`. */
+  readonly driver: Omit<DetachedJob, 'inputs' | 'files'> | null;
 }
 
 type TaskWithFiles = Task & { readonly files: LocalFiles };
@@ -110,9 +109,9 @@ function argumentsOf({ flags }: CommandRequest, files: readonly PackedFile[]): s
   return [...taskArguments(flags.task), ...sent];
 }
 
-/** Larger input is rejected anyway. The driver of a cluster with older peers takes any size. */
+/** Larger input is rejected anyway. Under a master with `--no-jobs`, the driver takes any size. */
 async function maxInputBytes(client: JobClient, mayUseDriver: boolean): Promise<number> {
-  if (mayUseDriver && (await hasOlderPeers(client))) return Infinity;
+  if (mayUseDriver && !(await client.store.takesJobs())) return Infinity;
   return Math.max(MAX_EMBEDDED_BYTES, await client.store.quotaBytes());
 }
 
@@ -150,22 +149,19 @@ async function submit(
     return submitJob(await describe(), client, driver !== null, context, { arrayOutput: flags.arrayOutput });
   }
 
-  // Only a framework can name a principal without proving it.
-  const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
-  const needsDriver = isNamedOnly && (await hasOlderPeers(client));
-  if (isNamedOnly && !needsDriver) context.err('mete: --principal has no secret, so it does not apply to the job');
-
-  const started = needsDriver
-    ? { refusal: '--principal has no secret' }
-    : await startDetached({ givenName: name, describe }, client, context);
-  if (typeof started === 'number') return started;
+  if (await client.store.takesJobs()) {
+    // Only a framework can name a principal without proving it.
+    const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
+    if (isNamedOnly) context.err('mete: --principal has no secret, so it does not apply to the job');
+    return startDetached({ givenName: name, describe }, client, context);
+  }
 
   const files = local.singleFiles();
   if (files === null) throw tooLarge(local, (await client.store.obstacle())!);
 
   const { detach } = await import('./detached/detach.js');
   const args = [...argumentsOf(request, files), ...driver.args];
-  return detach({ ...driver, ...started, args, inputs: null, files }, context);
+  return detach({ ...driver, args, inputs: null, files }, context);
 }
 
 /** Returns the exit code. */

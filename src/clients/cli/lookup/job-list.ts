@@ -13,7 +13,7 @@ export interface JobQuery {
 
 export interface JobList {
   readonly jobs: readonly JobSummary[];
-  /** The jobs that match. Absent if the list is complete, as it always is from masters older than 0.2.0. */
+  /** The jobs that match. Absent if the list is complete. */
   readonly total?: number;
   /** The jobs that a restored backup lacks, although agents have their tasks or volumes. */
   readonly missing?: readonly string[];

@@ -80,10 +80,7 @@ export async function jobInsteadOfTask(request: MasterClient, text: string, isTa
   const isMeant = ({ id, name, state, statuses: [first] }: TaskJson): boolean =>
     [id, name].includes(text) && (!isTerminal(state) || (first?.timestamp ?? 0) > job.created);
 
-  // A search costs the master far more than an exact filter, but masters of earlier versions know only that.
-  const found = await Promise.all(
-    ['task_id', 'task_name'].map((key) => listTasks(request, { search: text, [key]: text })),
-  );
+  const found = await Promise.all(['task_id', 'task_name'].map((key) => listTasks(request, { [key]: text })));
   return found.flat().some(isMeant) ? null : job;
 }
 

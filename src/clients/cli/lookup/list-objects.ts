@@ -1,5 +1,4 @@
 /** Lists the objects of a cluster whose id or name may contain a text. */
-import { withOfJob } from '../../../protocol/legacy-text.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type {
   AgentJson,
@@ -46,7 +45,7 @@ async function searchTasks(request: MasterClient, parameters: Parameters): Promi
   const lists = (await Promise.all(LISTS.map((list) => request(`/tasks/${list}?${query}`)))) as TaskListJson[];
   // An id may be used again after the end of its task: the first one is active, or the newest.
   const found = new Map<string, ClusterObject<'task'>>();
-  for (const record of lists.flatMap(({ tasks }) => tasks.map(withOfJob))) {
+  for (const record of lists.flatMap(({ tasks }) => tasks)) {
     const { id, name, framework_id: frameworkId, state } = record;
     const key = `${frameworkId}/${id}`;
     if (!found.has(key)) found.set(key, { kind: 'task', id, name, isActive: !isTerminal(state), record });
@@ -92,9 +91,8 @@ async function listTasks(request: MasterClient, text: string, frameworkId?: stri
   if (objects.length > 0) return { objects, hidden: 0, namesakes: 0 };
   const found = await searchTasks(request, parameters);
   if (found.hidden === 0) return found;
-  // So is a complete name. Masters of earlier versions ignore this parameter.
+  // So is a complete name.
   const named = await searchTasks(request, { ...parameters, task_name: text });
-  if (named.objects.some(({ name }) => name !== text)) return found;
   const others = found.objects.filter(({ name }) => name !== text);
   return { objects: [...named.objects, ...others], hidden: found.hidden, namesakes: named.hidden };
 }

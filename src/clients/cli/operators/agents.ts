@@ -8,7 +8,7 @@ import { type Change, type ChangeFlags, type ReportChange, reportChanges } from 
 import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTargets } from '../lookup/find-object.js';
-import { type MasterClient, unlessNotFound } from '../master-client.js';
+import { type MasterClient } from '../master-client.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { searchTasks } from '../../common/task-lists.js';
@@ -117,12 +117,6 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   });
 }
 
-/** False if the master is from before 0.5.0, and lacks the route. */
-async function cancelDrain(request: MasterClient, { id }: KnownAgent): Promise<boolean> {
-  const cancelled = request('/slaves/undrain', new URLSearchParams({ slaveId: id })).then(() => true);
-  return (await unlessNotFound(cancelled)) ?? false;
-}
-
 /** Stops or resumes offers of agents; their tasks keep running. */
 export async function changeAgents(
   verb: 'deactivate' | 'reactivate',
@@ -143,9 +137,9 @@ export async function changeAgents(
       } else if (flags.dryRun === true) {
         report(`would ${verb} ${nameOfAgent(agent)}`, changeOf(verb, agent));
       } else {
-        const isCancelled =
-          verb === 'reactivate' && agent.drain_info?.state === 'DRAINING' && (await cancelDrain(request, agent));
-        if (!isCancelled) await operatorCall(request, type, { agent_id: { value: agent.id } });
+        const isCancelled = verb === 'reactivate' && agent.drain_info?.state === 'DRAINING';
+        if (isCancelled) await request('/slaves/undrain', new URLSearchParams({ slaveId: agent.id }));
+        else await operatorCall(request, type, { agent_id: { value: agent.id } });
         report(`${verb}d ${nameOfAgent(agent)}`, changeOf(verb, agent));
         if (isCancelled) report('its drain is cancelled; tasks that are being killed still end');
       }

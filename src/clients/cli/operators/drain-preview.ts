@@ -12,7 +12,7 @@ const MAX_TASKS = 20;
 /** The least time between two lines of progress. */
 const PROGRESS_MS = 5_000;
 
-/** Null if the master is an older release, or no longer knows the agent. */
+/** Null if the master no longer knows the agent. */
 export async function readDrain(request: MasterClient, agentId: string): Promise<DrainView | null> {
   return (await unlessNotFound(request(`/drains/${encodeURIComponent(agentId)}`))) as DrainView | null;
 }

@@ -33,13 +33,13 @@ export interface AgentFiles extends LogSource {
   size(path: string): Promise<number | null>;
   /** Passes on a part of a file. Throws NOT_FOUND. */
   read(path: string, part: FilePart, onData: TakeData): Promise<void>;
-  /** Passes on a directory as a tar archive. Throws NOT_FOUND, also on an agent before 0.4.0. */
+  /** Passes on a directory as a tar archive. Throws NOT_FOUND. */
   readArchive(path: string, onData: TakeData): Promise<void>;
 }
 
 export interface AgentOutputs {
   readState(): Promise<AgentStateJson | null>;
-  /** The outputs in the directories of tasks; null for each that must be read as files, as on an older agent. */
+  /** The outputs in the directories of tasks; null for each that must be read as files. */
   readShort(directories: readonly string[]): Promise<readonly (ShortOutputJson | null)[]>;
 }
 
@@ -163,8 +163,8 @@ export function filesOfAgent(
     },
     readState: () => json<AgentStateJson>('/state', [404], undefined, STATE_TIMEOUT_MS),
     async readShort(directories) {
-      const found = await json<{ outputs: (ShortOutputJson | null)[] }>('/files/outputs', [404], { directories });
-      return found?.outputs ?? directories.map(() => null);
+      const found = await json<{ outputs: (ShortOutputJson | null)[] }>('/files/outputs', [], { directories });
+      return found!.outputs;
     },
     read: (path, part, onData) =>
       send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, pool, onData })),

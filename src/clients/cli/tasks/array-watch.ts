@@ -40,11 +40,9 @@ export class ArrayWatch {
     this.pending = this.pending.filter((index) => !this.reported.has(index));
 
     const isOver = hasEnded(job);
-    const instances = new Map<number, InstanceView>();
     for (let at = 0; at < this.pending.length; at += PAGE_INDICES) {
       const indices = this.pending.slice(at, at + PAGE_INDICES);
-      // An older master ignores `indices`, and has sent all instances with the first page.
-      if (!instances.has(indices[0]!)) for (const one of await this.read(job, indices)) instances.set(one.index, one);
+      const instances = new Map((await this.read(job, indices)).map((one) => [one.index, one]));
 
       const page = indices.flatMap((index) => instances.get(index) ?? []);
       const isFinal = ({ state }: InstanceView): boolean => isOver || FINAL_STATES.has(state);

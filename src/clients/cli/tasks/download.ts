@@ -10,16 +10,16 @@ import { printableCell } from '../../../base/printable.js';
 import { printRoundBytes } from '../../../base/size.js';
 import { secondsOf } from '../../../containers/folders/user-trees.js';
 import { makeDirectories } from '../../../platform/storage/output-file.js';
+import type { SkipCause } from '../../../protocol/agent-responses.js';
 import { REMOVAL_MARK } from '../../../protocol/file-store.js';
-import { entriesIn, type FolderSource, type RemoteFile, remoteFile, type Skipped } from './remote-folder.js';
+import { entriesIn, type FolderSource, type RemoteFile, remoteFile } from './remote-folder.js';
 
 const PROGRESS_MS = 2_000;
 
-const REASONS: Readonly<Record<Exclude<Skipped, 'link'>, string>> = {
+const REASONS: Readonly<Record<Exclude<SkipCause, 'link'>, string>> = {
   loop: 'it is a link to a directory around it',
   special: 'it is not a regular file',
   unreadable: 'it has vanished, or its agent cannot read it',
-  ambiguous: 'its name is not UTF-8, and its agent, an older release, lists another file under it',
 };
 
 /** Counts what the downloads of one command copy, and prints their progress and what they leave out. */
@@ -118,18 +118,6 @@ async function skipLink({ report, hasLostSentFiles }: Transfer, to: string): Pro
   }
 }
 
-/** An agent before 0.4.0 gets a request for each file, which may have vanished since it was listed. */
-async function copyListed(transfer: Transfer, file: RemoteFile, to: string): Promise<void> {
-  try {
-    await copyFile(transfer, file, to);
-  } catch (error) {
-    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-
-    transfer.report.isComplete = false;
-    transfer.report.skip(to, REASONS.unreadable);
-  }
-}
-
 async function copyDirectory(transfer: Transfer, from: string, to: string): Promise<void> {
   const { files, report } = transfer;
   const folders = new Map<string, number | undefined>();
@@ -145,7 +133,7 @@ async function copyDirectory(transfer: Transfer, from: string, to: string): Prom
       report.isComplete = false;
       report.skip(`${to}/${name}`, 'its name is not allowed here');
     } else if (kind === 'file') {
-      await copyListed(transfer, entry, target);
+      await copyFile(transfer, entry, target);
       copied = name;
     } else if (kind === 'folder') {
       makeDirectories(target);
@@ -157,7 +145,7 @@ async function copyDirectory(transfer: Transfer, from: string, to: string): Prom
       report.skip(target, 'it was truncated during the download');
     } else if (kind === 'link') await skipLink(transfer, target);
     else {
-      if (kind === 'unreadable' || kind === 'ambiguous') report.isComplete = false;
+      if (kind === 'unreadable') report.isComplete = false;
       report.skip(target, REASONS[kind]);
     }
   }

@@ -34,14 +34,13 @@ const NO_DATA = (): void => undefined;
 
 /** The position of the last lines in a log, also if they begin in a rotated file. */
 async function positionOfTail(files: AgentFiles, path: string, lines: number): Promise<number> {
-  const start = (await files.readLog?.(path, { position: 0, length: 0 }, NO_DATA)) ?? null;
-  if (start === null) return offsetOfTail(files, path, lines);
+  const start = await files.readLog(path, { position: 0, length: 0 }, NO_DATA);
   const whole: Pick<AgentFiles, 'size' | 'read'> = {
-    size: () => files.readLog!(path, { position: -1 }, NO_DATA),
+    size: () => files.readLog(path, { position: -1 }, NO_DATA),
     read: async (_path, { from, to }, onData) => {
       for (let at = from; at < to!;) {
-        const end = await files.readLog!(path, { position: at, length: to! - at }, onData);
-        if (end === null || end <= at) return;
+        const end = await files.readLog(path, { position: at, length: to! - at }, onData);
+        if (end <= at) return;
         at = end;
       }
     },
@@ -60,7 +59,7 @@ export async function positionSince(
   sinceMs: number,
 ): Promise<number> {
   const path = `${directory}/${name}`;
-  const end = (await files.readLog?.(path, { position: -1 }, NO_DATA)) ?? (await files.size(path)) ?? 0;
+  const end = await files.readLog(path, { position: -1 }, NO_DATA);
   const parts = ((await files.list(directory)) ?? []).filter((entry) => {
     const isPart = entry.path.slice(entry.path.lastIndexOf('/') + 1).replace(/\.\d+$/, '') === name;
     // Times of files are whole seconds.
@@ -99,7 +98,7 @@ export function outputReader(output: Output): () => Promise<boolean> {
       const last = tail === undefined ? 0 : await positionOfTail(files, path, tail);
       reader = new LogReader(files, path, Math.max(since, last));
       // A task may write faster than its output is read.
-      end = (await files.readLog?.(path, { position: -1 }, NO_DATA)) ?? Infinity;
+      end = await files.readLog(path, { position: -1 }, NO_DATA);
     }
     await reader.read(write, end);
     return true;

@@ -1,5 +1,4 @@
-/** The entries of a folder on an agent: from one stream or, on an agent before 0.4.0, from a request for each. */
-import { posix } from 'node:path';
+/** The entries of a folder on an agent, from one stream. */
 import { PassThrough } from 'node:stream';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { nameOf, quoteName } from '../../../base/file-names.js';
@@ -20,18 +19,12 @@ export interface RemoteFile {
   readonly read: (onData: TakeData) => Promise<void>;
 }
 
-/** `ambiguous`: an older agent lists several files under its name. */
-export type Skipped = SkipCause | 'ambiguous';
-
 /** `name`: its path in the folder, as `quoteName` writes it. */
 export type RemoteEntry = { readonly name: string } & (
-  RemoteFile | { readonly kind: 'folder' | Skipped; readonly mtime?: number }
+  RemoteFile | { readonly kind: 'folder' | SkipCause; readonly mtime?: number }
 );
 
 const CAUSES: readonly SkipCause[] = ['loop', 'link', 'special'];
-
-/** An older agent shows a loop as an endless repetition. No real tree repeats so often, and the kernel still follows it. */
-const LOOP_ROUNDS = 10;
 
 export function remoteFile(files: FolderSource, path: string, listed: FileJson | undefined): RemoteFile {
   const { mode = '', mtime } = listed ?? {};
@@ -57,7 +50,8 @@ function entryOf({ header, content }: TarEntry): RemoteEntry {
   return { name, kind: 'file', mode: header.mode, mtime, read };
 }
 
-async function* streamedEntries(files: FolderSource, path: string): AsyncGenerator<RemoteEntry> {
+/** Folders come before their contents. Throws MeteError. */
+export async function* entriesIn(files: FolderSource, path: string): AsyncGenerator<RemoteEntry> {
   const stream = new PassThrough().on('error', () => undefined);
   let resume = (): void => undefined;
   const write = async (bytes: Uint8Array): Promise<void> => {
@@ -84,57 +78,4 @@ async function* streamedEntries(files: FolderSource, path: string): AsyncGenerat
 
 function broken(path: string, reason: string): MeteError {
   return new MeteError('UNAVAILABLE', { field: 'path', value: path, reason, hint: 'download it again' });
-}
-
-async function listingOf(files: FolderSource, path: string): Promise<FileJson[] | undefined> {
-  return (await files.list(path))?.map((entry) => ({ ...entry, path: posix.basename(entry.path) }));
-}
-
-/** `above`: by path, the listings of the folders around it. */
-async function* listedEntries(
-  files: FolderSource,
-  root: string,
-  folder: string,
-  above: ReadonlyMap<string, string>,
-): AsyncGenerator<RemoteEntry> {
-  const path = posix.join(root, folder);
-  const entries = await listingOf(files, path);
-  if (entries === undefined) {
-    yield { name: folder, kind: 'unreadable' };
-    return;
-  }
-
-  const listing = JSON.stringify(entries);
-  for (const [outer, known] of above) {
-    const repeated = path + path.slice(outer.length).repeat(LOOP_ROUNDS);
-    const isLoop = known === listing && JSON.stringify(await listingOf(files, repeated)) === listing;
-    if (isLoop) {
-      yield { name: folder, kind: 'loop' };
-      return;
-    }
-  }
-  yield { name: folder, kind: 'folder' };
-
-  const seen = new Set<string>();
-  for (const listed of entries) {
-    const { path: part, mode } = listed;
-    if (['', '.', '..'].includes(part)) continue;
-
-    const name = posix.join(folder, part);
-    if (seen.has(part)) yield { name, kind: 'ambiguous' };
-    else if (mode.startsWith('d')) yield* listedEntries(files, root, name, new Map(above).set(path, listing));
-    else if (mode.startsWith('-')) yield { name, ...remoteFile(files, posix.join(root, name), listed) };
-    else yield { name, kind: mode.startsWith('l') ? 'link' : 'special' };
-    seen.add(part);
-  }
-}
-
-/** Folders come before their contents. Throws MeteError. */
-export async function* entriesIn(files: FolderSource, path: string): AsyncGenerator<RemoteEntry> {
-  try {
-    yield* streamedEntries(files, path);
-  } catch (error) {
-    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-    yield* listedEntries(files, posix.resolve('/', path), '', new Map());
-  }
 }

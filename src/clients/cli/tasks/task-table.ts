@@ -1,6 +1,6 @@
 /** Lists tasks of a framework or agent with their age and reason. */
 import { describeSignal } from '../../../containers/launch/wait-status.js';
-import { exitInResponse } from '../../../protocol/legacy-text.js';
+import { exitInResponse } from '../../../protocol/messages/command-exit.js';
 import { reasonOf } from '../../columns/tasks.js';
 import { searchTasks } from '../../common/task-lists.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';

@@ -161,7 +161,7 @@ export class WholeOutput {
         const size = sizes.get(name) ?? 0;
         if ((size === 0 && !isRotated) || !this.isWanted(name)) continue;
 
-        const end = (isRotated ? await files.readLog?.(path, { position: -1 }, () => undefined) : null) ?? size;
+        const end = isRotated ? await files.readLog(path, { position: -1 }, () => undefined) : size;
         streams.push({ name, path, end, position: 0, ahead: [], missing: 0 });
       }
       return streams;

@@ -91,7 +91,7 @@ export function limitOf({ all, limit }: TaskFilters): number {
   return limit ?? (all === true ? UNLIMITED : DEFAULT_LIMIT);
 }
 
-/** Whether a task matches. Masters of earlier versions ignore these two parameters. */
+/** Whether a task matches these two parameters. */
 export function matches({ state, since }: Readonly<Record<string, string>>, task: TaskJson): boolean {
   const isLate = since === undefined || (task.statuses.at(-1)?.timestamp ?? Infinity) >= Number(since);
   return isLate && (state === undefined || state.split(',').includes(task.state));
@@ -102,7 +102,7 @@ export async function listTasks(request: MasterClient, filters: TaskFilters): Pr
   const limit = limitOf(filters);
   const parameters = await parametersOf(request, filters);
   const lists = await Promise.all(LISTS.map((list) => searchTasks(request, list, parameters, limit)));
-  const tasks = lists.flatMap((list) => list.tasks).filter((task) => matches(parameters, task));
+  const tasks = lists.flatMap((list) => list.tasks);
   tasks.sort((a, b) => {
     const first = sortKey(a);
     const second = sortKey(b);

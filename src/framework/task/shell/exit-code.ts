@@ -1,7 +1,6 @@
 /** What a client reports of the end of a command: its exit code, or why the cluster has interrupted it. */
-import { exitInResponse } from '../../../protocol/legacy-text.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
-import { type CommandExit, exitOf, shellStatusOf } from '../../../protocol/messages/command-exit.js';
+import { type CommandExit, exitInResponse, exitOf, shellStatusOf } from '../../../protocol/messages/command-exit.js';
 import type { TaskState, TaskStatus } from '../../../protocol/messages/task.js';
 import { outcomeOf } from '../core/outcome.js';
 

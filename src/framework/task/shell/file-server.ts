@@ -4,7 +4,6 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { MeteError } from '../../../base/errors.js';
-import { respondBytes } from '../../../platform/http/byte-stream.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';
@@ -77,10 +76,9 @@ function contentRoute(contents: ReadonlySet<ServedContent>): Route {
   return {
     method: 'GET',
     path: `${CLIENT_CONTENTS}/:digest/:object`,
-    async handle(exchange, { digest = '', object = '' }) {
+    handle(exchange, { digest = '', object = '' }) {
       const content = [...contents].find(({ packed }) => packed.id.digest === digest);
       if (content === undefined) throw notServed('files', digest);
-      if (object === CONTENT_ARCHIVE) return respondBytes(exchange, 'application/x-tar', content.archive());
 
       const bytes = content.read(object);
       if (bytes === null) throw notServed('part', object);
@@ -134,9 +132,8 @@ export async function startFileServer(
       contents.add(content);
       if (isClosed) release();
 
-      // An older agent extracts the archive, and removes it from the sandbox since it is cached.
       const value = urlOf(`${CLIENT_CONTENTS}/${content.packed.id.digest}/${CONTENT_ARCHIVE}`);
-      return { uris: [{ value, extract: true, cache: true }], release };
+      return { uris: [{ value, cache: true }], release };
     },
     close() {
       isClosed = true;

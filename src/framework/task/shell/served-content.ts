@@ -1,5 +1,4 @@
 /** A content that this process serves in place of the store. Later changes of its files do not alter it. */
-import { awaitNewest, parseAges, withTimes } from '../../../containers/sandbox/content-times.js';
 import { type HashedPart, packContent, type PackedContent } from './pack-content.js';
 import { Spool } from './spool.js';
 import type { TreeEntry } from './tree-entry.js';
@@ -38,22 +37,8 @@ export class ServedContent {
     return this.readers.get(object)?.() ?? null;
   }
 
-  /** For agents before 0.4.0: the whole archive, with the times that a newer agent would give its entries. */
-  async *archive(): AsyncGenerator<Uint8Array> {
-    const ages = parseAges(this.packed.times.ages ?? '') ?? [];
-    yield* withTimes(this.parts(), ages, await awaitNewest(Date.now(), ages));
-  }
-
   close(): void {
     this.readers.clear();
     this.spool.close();
-  }
-
-  private *parts(): Generator<Uint8Array> {
-    for (const [digest] of this.packed.parts) {
-      const part = this.read(digest);
-      if (part === null) throw new Error('the content is no longer served');
-      yield part;
-    }
   }
 }

@@ -6,7 +6,7 @@ import { nextBackoffMs } from '../../../base/backoff.js';
 import { errorMessage } from '../../../base/errors.js';
 import { sleep } from '../../../base/wait.js';
 import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
-import { readRemoteFile, readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
+import { readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import type { AgentReader } from './agent-reader.js';
 
@@ -59,10 +59,6 @@ async function follow(
   const path = `/frameworks/${frameworkId}/executors/${executorId}/runs/latest/${name}`;
   const remote = { server: agent, tls, signal: stop };
   const source: LogSource = {
-    // Only for agents of former releases.
-    size: () => Promise.resolve(null),
-    read: (from, part, onData) =>
-      authenticated((authorization) => readRemoteFile({ ...remote, authorization, path: from, ...part, onData })),
     readLog: (from, request, onData) =>
       authenticated((authorization) => readRemoteLog({ ...remote, authorization, path: from }, request, onData)),
   };

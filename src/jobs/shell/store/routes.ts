@@ -4,7 +4,6 @@ import { aclDenial } from '../../../base/error-facts.js';
 import { ERRORS, invalid, MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { MIB } from '../../../base/size.js';
-import { isOlder, parseVersion } from '../../../master/core/agents/version.js';
 import type { MasterState } from '../../../master/core/state.js';
 import { isLeading, type LeadershipStatus } from '../../../master/shell/leadership-status.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../../platform/http/access.js';
@@ -23,9 +22,6 @@ import {
   TICKET_HEADER,
 } from '../../../protocol/file-store.js';
 import type { FileStore } from './file-store.js';
-
-/** The first release whose agents fetch from a store. */
-const FIRST_RELEASE = [0, 2, 0];
 
 const NO_STORE = {
   reason: 'the masters have standbys, but no file store that they share',
@@ -57,14 +53,8 @@ async function partsIn(exchange: Exchange): Promise<Part[]> {
   throw invalid('parts', parts, 'it is not a list of parts', 'send {"parts": [[DIGEST, BYTES]]}');
 }
 
-function statusOf({ state, store }: StoreRouteOptions): StoreStatus {
-  const agents = [...state.agents.values()];
-  const older = agents.filter(({ release = '' }) => isOlder(parseVersion(release) ?? [], FIRST_RELEASE));
-  return {
-    unavailable: store === null ? NO_STORE : null,
-    older_agents: older.length,
-    quota_bytes: store?.quotaBytes ?? 0,
-  };
+function statusOf({ store }: StoreRouteOptions): StoreStatus {
+  return { unavailable: store === null ? NO_STORE : null, quota_bytes: store?.quotaBytes ?? 0 };
 }
 
 /** Clients repeat the errors of the store as their own, so they get the parts of the message. */

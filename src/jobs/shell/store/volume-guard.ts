@@ -1,26 +1,22 @@
 /**
  * Finds sent files at the path of a job's volume. A description has only the names of its items, so this reads their
- * archives. Agents before 0.3.0 put such files in the place of the volume; later ones move them aside.
+ * archives. An agent would move such files aside.
  */
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
-import type { LogFunction } from '../../../base/core.js';
-import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
 import { decompressed } from '../../../containers/archive/decompress.js';
 import { tarEntries } from '../../../containers/archive/tar-entries.js';
 import { unpackerOf } from '../../../containers/sandbox/unpackers.js';
-import { spaceOf } from '../../../platform/storage/objects/object-backend.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { JobFile } from '../../../protocol/messages/task-spec.js';
 import { volumeNameOf } from '../../core/policies.js';
 import { hasSameFilesAndVolume } from '../../core/volumes.js';
-import type { JobControllers } from '../job-controllers.js';
 import type { FileStore } from './file-store.js';
 
 /** A small archive may expand without bound. The agent handles, and reports, what comes after this many bytes. */
 const MAX_EXPANDED_BYTES = 1024 * MIB;
-const RETRY_MS = 60_000;
 
 function isAt(name: string, top: string): boolean {
   return posix.normalize(`/${name}`).split('/')[1] === top;
@@ -83,31 +79,4 @@ export async function guardVolume(
   const removal = file.extract === true ? `remove it from ${file.name}` : `add /${top} to .meteignore`;
   const reason = `the files of job ${spec.name} contain ${top}, which is the place of its volume`;
   throw invalid('volume.path', path, reason, `${removal}, or rename one of them`);
-}
-
-/** Reports the jobs with such files that an earlier release has accepted. In an image, the volume was always mounted. */
-export async function reportCoveredVolumes(
-  store: FileStore | null,
-  jobs: Pick<JobControllers, 'list' | 'reportCoveredVolume'>,
-  options: { readonly log: LogFunction; readonly mayAct: () => boolean },
-): Promise<void> {
-  const stored = jobs.list().map(({ job }) => job.stored);
-  let isComplete = true;
-
-  for (const { spec, principal = null } of stored.filter(
-    (one) => one.spec.volume !== undefined && one.spec.image === undefined,
-  )) {
-    try {
-      if ((await coveringFile(store, spaceOf(principal), spec)) !== undefined) jobs.reportCoveredVolume(spec);
-    } catch (error) {
-      options.log('warn', 'failed to compare the files of a job with its volume', {
-        job: spec.name,
-        error: errorMessage(error),
-      });
-      isComplete &&= error instanceof MeteError && error.code === 'NOT_FOUND';
-    }
-  }
-
-  if (!isComplete && options.mayAct())
-    setTimeout(() => void reportCoveredVolumes(store, jobs, options), RETRY_MS).unref();
 }

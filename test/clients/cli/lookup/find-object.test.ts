@@ -5,6 +5,7 @@ import { MeteError } from '../../../../src/base/errors.js';
 import { findLatest, findObject, findTarget, findTargets } from '../../../../src/clients/cli/lookup/find-object.js';
 import type { ClusterObject, ObjectKind } from '../../../../src/clients/cli/lookup/records.js';
 import type { MasterClient } from '../../../../src/clients/cli/master-client.js';
+import { commandFramework } from '../../../../src/protocol/messages/command-framework.js';
 
 interface FakeTask {
   readonly id: string;
@@ -256,8 +257,9 @@ test('the agents of a command are found with one list of all agents', async () =
 });
 
 test('a job that still waits for its first task is found by the name that its user gave', async () => {
-  const names = ['mete execute next', 'mete execute next-2'];
-  const cluster = { frameworks: names.map((name, i) => ({ id: `M-000${i + 1}`, name })) };
+  const cluster = {
+    frameworks: ['next', 'next-2'].map((name, i) => ({ id: `M-000${i + 1}`, ...commandFramework(name) })),
+  };
   for (const search of [find, target]) assert.match(await search(cluster, ['task', 'framework'], 'next'), /M-0001$/);
   assert.match(await target(cluster, ['task', 'framework'], '2'), /not a complete id or name/);
   assert.equal(await target({ ...cluster, tasks: [{ id: 'next' }] }, ['task', 'framework'], 'next'), 'next');

@@ -65,8 +65,8 @@ test('only a folder that has lost sent files makes a download incomplete', async
   }
 });
 
-/** An agent that serves a folder as `/x`. An older one has no archives. */
-function agentWith(folder: string, isOlder: boolean): Transfer['files'] {
+/** An agent that serves a folder as `/x`. */
+function agentWith(folder: string): Transfer['files'] {
   const files = createFiles({ find: () => ['/x', folder], all: () => [] });
   return {
     list: (path) =>
@@ -81,33 +81,30 @@ function agentWith(folder: string, isOlder: boolean): Transfer['files'] {
       ),
     read: async (path, _part, onData) => onData((await files.read(path, 0)).data),
     async readArchive(path, onData) {
-      if (isOlder) throw new MeteError('NOT_FOUND', { field: 'path', value: path, reason: 'no route', hint: '' });
       for await (const bytes of await archiveOf(files, path)) await onData(bytes);
     },
   };
 }
 
-for (const isOlder of [false, true]) {
-  test(`repeated names are no loop, but links to outer folders are${isOlder ? ', on an older agent' : ''}`, async (t) => {
-    const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
-    execSync('mkdir -p 01/01/01/00 a/b; echo > 01/01/01/00/rows; ln -s .. a/b/up; ln -s / out; mkfifo pipe', { cwd });
-    const lines: string[] = [];
-    const report = new DownloadReport((line) => lines.push(line.replace(`mete: skipped ${to}/`, '')));
+test('repeated names are no loop, but links to outer folders are', async (t) => {
+  const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
+  execSync('mkdir -p 01/01/01/00 a/b; echo > 01/01/01/00/rows; ln -s .. a/b/up; ln -s / out; mkfifo pipe', { cwd });
+  const lines: string[] = [];
+  const report = new DownloadReport((line) => lines.push(line.replace(`mete: skipped ${to}/`, '')));
 
-    await download({ files: agentWith(cwd, isOlder), report }, '/x', '', to);
-    assert.equal(String(execSync('find . ! -type d', { cwd: to })), './01/01/01/00/rows\n');
-    assert.deepEqual(lines, [
-      'a/b/up: it is a link to a directory around it',
-      'out: it is a link whose target is missing, or outside the sandbox',
-      'pipe: it is not a regular file',
-    ]);
-  });
-}
+  await download({ files: agentWith(cwd), report }, '/x', '', to);
+  assert.equal(String(execSync('find . ! -type d', { cwd: to })), './01/01/01/00/rows\n');
+  assert.deepEqual(lines, [
+    'a/b/up: it is a link to a directory around it',
+    'out: it is a link whose target is missing, or outside the sandbox',
+    'pipe: it is not a regular file',
+  ]);
+});
 
 test('an archive that ends early is an error, and none of its names leaves the folder', async (t) => {
   const to = temporaryFolder(t);
   const files: Transfer['files'] = {
-    ...agentWith(to, false),
+    ...agentWith(to),
     readArchive: async (_path, onData) => onData(formatTarHeader({ ...EMPTY_HEADER, name: '../outside' })),
   };
 
@@ -120,7 +117,7 @@ test('files and folders keep their times', async (t) => {
   const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
   execSync('mkdir a; touch -d @1700000000.000123 a/b; touch -d @-100 old; touch -d @1600000000.5 a', { cwd });
 
-  await download({ files: agentWith(cwd, false), report: new DownloadReport(() => undefined) }, '/x', '', to);
+  await download({ files: agentWith(cwd), report: new DownloadReport(() => undefined) }, '/x', '', to);
   const times = (root: string) =>
     ['a', 'a/b', 'old'].map((name) => statSync(join(root, name), { bigint: true }).mtimeNs / 1000n);
   assert.deepEqual(times(to), times(cwd));
@@ -133,7 +130,7 @@ for (const [what, setUp, change, left] of [
   test(`a download reports ${what}, and goes on`, async (t) => {
     const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
     execSync(`echo > z; ${setUp}`, { cwd });
-    const agent = agentWith(cwd, false);
+    const agent = agentWith(cwd);
     let pieces = 0;
     const readArchive: typeof agent.readArchive = (path, onData) =>
       agent.readArchive(path, (bytes) => {

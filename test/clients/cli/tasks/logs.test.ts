@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../../property.js';
 import type { AgentFiles } from '../../../../src/clients/cli/tasks/agent-files.js';
-import { offsetOfTail, outputReader, positionSince } from '../../../../src/clients/cli/tasks/output-reader.js';
+import { offsetOfTail, positionSince } from '../../../../src/clients/cli/tasks/output-reader.js';
 
 function filesWith(text: string): AgentFiles {
   const bytes = Buffer.from(text);
@@ -40,30 +40,6 @@ test('lines longer than one read are complete', async () => {
   );
 });
 
-test('output is printed once if its file is rotated meanwhile', async () => {
-  const texts = new Map([['d/stdout', 'one\n']]);
-  const files: AgentFiles = {
-    list: () => Promise.resolve([]),
-    size: (path) => Promise.resolve(texts.get(path)?.length ?? null),
-    read: (path, { from, to }, onData) => Promise.resolve(onData(Buffer.from(texts.get(path)!).subarray(from, to))),
-  };
-  let printed = '';
-  const sandbox = { files, findDirectory: () => Promise.resolve('d') };
-  const write = (bytes: Uint8Array): void => void (printed += Buffer.from(bytes).toString());
-  const read = outputReader({ sandbox, name: 'stdout', tail: undefined, write });
-  await read();
-  texts.set('d/stdout.1', 'one\ntwo\n').set('d/stdout', '');
-  await read();
-  assert.equal(printed, 'one\ntwo\n');
-  texts.set('d/stdout', 'three\n');
-  await read();
-  await read();
-  texts.delete('d/stdout.1');
-  texts.set('d/stdout', '4\n');
-  await read();
-  assert.equal(printed, 'one\ntwo\nthree\n4\n');
-});
-
 test('--since leaves out rotated files that are older', async () => {
   const texts: Readonly<Record<string, readonly [text: string, mtime: number]>> = {
     'd/stdout.2': ['one\n', 100],
@@ -77,6 +53,7 @@ test('--since leaves out rotated files that are older', async () => {
   });
   const files: AgentFiles = {
     ...filesWith(whole),
+    readLog: () => Promise.resolve(whole.length),
     list: () => Promise.resolve(entries),
   };
   const since = async (seconds: number): Promise<string> =>

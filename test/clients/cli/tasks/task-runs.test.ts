@@ -33,7 +33,7 @@ test('an instance whose agent has not returned to a new leader is found, and not
 
 /** A master that remembers ix.5 and ix.140 of an earlier job. `job` gives the present one, or null. */
 function lookupOf(job: () => object | null): Lookup {
-  const common = { framework_id: 'F', framework_name: 'mete jobs', state: 'TASK_FINISHED', statuses: [] };
+  const common = { framework_id: 'F', framework_name: 'mete jobs', of_job: true, state: 'TASK_FINISHED', statuses: [] };
   const ended = ['ix.5', 'ix.140'].map((name) => ({ ...common, name, id: `${name}.a` }));
   const request: MasterClient = (path) => {
     if (path.startsWith('/jobs/ix')) return Promise.resolve(job());

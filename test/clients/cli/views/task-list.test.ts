@@ -56,13 +56,8 @@ test('the newest tasks of all lists come first: by start, or by end', async () =
   };
   const { total, tasks } = await listTasks(request, { limit: 3 });
   assert.deepEqual([total, tasks.map(({ id }) => id)], [4, ['new', 'a', 'b']]);
-  // This master ignores `state`, as those of earlier versions.
-  const finished = await listTasks(request, { state: ['finished,TASK_LOST'] });
+  await listTasks(request, { state: ['finished,TASK_LOST'] });
   assert.equal(paths.at(-1), '/tasks/completed?state=TASK_FINISHED%2CTASK_LOST&limit=1000');
-  assert.deepEqual(
-    finished.tasks.map(({ id }) => id),
-    ['a'],
-  );
   assert.match(hiddenText(total, tasks.length) ?? '', /^3 of 4 tasks shown; --all/);
   assert.equal(hiddenText(3, 3), null);
   assert.deepEqual(missingTexts({ total: 3 }, 3), []);
@@ -74,11 +69,11 @@ test('at 80 columns the exit status stays visible', () => {
   const message = 'Command exited with status 3';
   const reason = 'REASON_COMMAND_EXECUTOR_FAILED';
   const long = 'nightly-import-of-all-customers-and-orders';
-  const failed = { ...task(long, 'TASK_FAILED', Date.now() / 1000 - 200), name: long, message, reason };
+  const failed = { ...task(long, 'TASK_FAILED', Date.now() / 1000 - 200), name: long, message, reason, exit_code: 3 };
   assert.match(taskRows([failed], onTerminal(80)).split('\n')[1]!, / exit status 3$/);
   assert.match(taskTable('Failures', { total: 1, tasks: [failed] }, onTerminal(80)), / exit status 3$/);
   assert.match(taskRows([failed], onTerminal(240)), /Command exited with status 3 \(REASON_COMMAND_EXECUTOR_FAILED\)$/);
-  const killed = { ...failed, message: 'Command terminated with signal Killed' };
+  const killed = { ...failed, message: 'Command terminated with signal Killed', exit_code: null, signal: 9 };
   assert.match(taskRows([killed], onTerminal(80)), / signal Killed$/);
 });
 

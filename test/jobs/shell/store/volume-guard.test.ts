@@ -5,11 +5,9 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { noticeOf } from '../../../../src/jobs/core/view.js';
-import { guardVolume, reportCoveredVolumes } from '../../../../src/jobs/shell/store/volume-guard.js';
+import { guardVolume } from '../../../../src/jobs/shell/store/volume-guard.js';
 import { spaceOf } from '../../../../src/platform/storage/objects/object-backend.js';
 import type { JobSpec } from '../../../../src/protocol/messages/job.js';
-import { ControlledCluster } from '../../core/controlled-cluster.js';
 import { openStore, putContent, temporaryFolder } from './stores.js';
 
 const SPACE = spaceOf(null);
@@ -44,25 +42,7 @@ test('accepts similar names', async (t) => {
   await assert.doesNotReject(guardVolume(store, SPACE, packed));
 });
 
-test('a service that has such files keeps running, and its owner is warned', async (t) => {
+test('a job that has such files already can still be changed', async (t) => {
   const { store, tree } = await sent(t, 'data');
-  const on = new ControlledCluster();
-  on.apply({ ...tree, notify: { url: 'https://example.com/hook' } });
-  on.advance(10_000);
-  const before = on.tasks();
-
-  const controller = on.cluster.jobs!;
-  const { state } = controller;
-  const job = state.jobs.get('shop')!;
-  const reportCoveredVolume = (spec: JobSpec) => controller.push({ type: 'VolumeCovered', at: controller.now(), spec });
-  const options = { log: () => undefined, mayAct: () => true };
-  await reportCoveredVolumes(store, { list: () => [{ state, job }], reportCoveredVolume }, options);
-  on.advance(10_000);
-
-  assert.match(noticeOf(state, job), /^its files contain data, the path of its volume/);
-  assert.deepEqual([on.notified.map(({ event }) => event), on.tasks()], [['failing'], before]);
   await assert.doesNotReject(guardVolume(store, SPACE, { ...tree, count: 2 }, tree));
-
-  on.apply(SHOP);
-  assert.equal(noticeOf(state, job), '');
 });

@@ -1,7 +1,7 @@
 /**
  * `mete run MODULE` with `--detach` or flags of jobs: validates the module, packs its code and inputs, and submits it
- * as a job of the master, which starts its driver again if that is lost. On a cluster with older peers or `--no-jobs` it
- * may have to start a driver itself.
+ * as a job of the master, which starts its driver again if that is lost. On a master with `--no-jobs`, it starts
+ * a driver itself.
  */
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -29,7 +29,6 @@ import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
 import { readOptions } from '../../../../modules/check-module.js';
 import { checkOutputs, makeFolderFor } from '../../../../platform/storage/output-file.js';
 import { withTemporaryDirectory } from '../../../../platform/system/temporary-directory.js';
-import type { AgentListJson } from '../../../../protocol/master-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { amountsFor } from '../../../../resources/task-resources.js';
@@ -38,16 +37,7 @@ import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
 import { type LocalFiles, packed, withFiles } from '../files/local-files.js';
 import type { JobView } from '../managed/requests.js';
-import {
-  connectJobs,
-  hasOlderPeers,
-  type JobClient,
-  type Refusal,
-  specOf,
-  startDetached,
-  submitJob,
-  userOfJob,
-} from '../managed/submit.js';
+import { connectJobs, type JobClient, specOf, startDetached, submitJob, userOfJob } from '../managed/submit.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { ModuleRequest } from '../run-module.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
@@ -144,12 +134,6 @@ async function fieldsOf(
   };
 }
 
-/** Agents of older releases cannot start the driver of a job of the master. */
-async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
-  const { slaves } = (await request('/slaves').catch(() => ({}))) as AgentListJson;
-  return slaves?.every(({ release }) => release !== undefined) ?? false;
-}
-
 /** Without a store there is no room for packages, so agents need them at the same paths. */
 async function codeFiles({ code, packages }: Packed, { store }: JobClient): Promise<PackedFile[]> {
   if (code === null) return [];
@@ -192,20 +176,8 @@ async function specOfModule(
   }
 }
 
-/** Why a cluster with older peers cannot run the driver of a module as a job; null if it may. */
-async function refusalOfOlder({ config }: DetachedRequest, client: JobClient): Promise<Refusal | null> {
-  // Masters of earlier releases give a driver no token.
-  const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
-  const mayRun = !hasCredential && (await hasOnlyNewAgents(client));
-  return mayRun ? null : { refusal: 'the master or an agent is an older release, or the master has --no-jobs' };
-}
-
-/** Returns the exit code, or why the job needs a driver of this process. */
-async function submitModule(
-  given: DetachedRequest,
-  module: Packed,
-  context: CommandContext,
-): Promise<number | Refusal> {
+/** Returns the exit code, or null if the job needs a driver of this process. */
+async function submitModule(given: DetachedRequest, module: Packed, context: CommandContext): Promise<number | null> {
   const { request, config, fields, isDetached } = given;
   const client = await connectJobs(config, context);
   const describe = (): Promise<JobSpec> => specOfModule(given, module, client, context);
@@ -216,11 +188,7 @@ async function submitModule(
     return submitJob(await describe(), client, isDetached, context, { onSuccess });
   }
 
-  if (!(await hasOlderPeers(client))) return startDetached({ givenName: config.name, describe }, client, context);
-
-  // A driver of this process can copy inputs of any size.
-  const whole = { givenName: config.name, describe: () => specWithInputs(given, module, client) };
-  return (await refusalOfOlder(given, client)) ?? startDetached(whole, client, context);
+  return (await client.store.takesJobs()) ? startDetached({ givenName: config.name, describe }, client, context) : null;
 }
 
 /** Whether this process waits for the one result of the job, and so writes `--out` as without a driver. */
@@ -264,15 +232,14 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       { name: module.name, code, packages, inputs, carried, places, flags, directory },
       context,
     );
-    if (typeof submitted === 'number') return submitted;
+    if (submitted !== null) return submitted;
     if (request.files.length > 0) {
-      const reason = `a detached module takes it only as a job, but ${submitted.refusal}`;
+      const reason = 'a detached module takes it only as a job, but the master has --no-jobs';
       throw invalid('--file', request.files[0], reason, 'run the module without --detach');
     }
 
     return detach(
       {
-        ...submitted,
         command: 'run',
         name: config.name ?? `mete ${module.name}`,
         settings: RUN_SETTINGS,

@@ -1,6 +1,6 @@
 /**
- * `--detach` on a cluster that cannot take the job, because it has older peers or `--no-jobs`: starts a driver there and
- * prints the id of its task. Everything that can be checked here is checked before.
+ * `--detach` on a master with `--no-jobs`: starts a driver in the cluster, and prints the id of its task.
+ * Everything that can be checked here is checked before.
  */
 import { defined } from '../../../../base/defined.js';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';
@@ -20,7 +20,6 @@ import type { FrameworkInfo, MasterInfo } from '../../../../protocol/messages/fr
 import { clientLog } from '../../client-log.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { withReachableMaster } from '../../reach-master.js';
-import type { Refusal } from '../managed/submit.js';
 import { explainsWaiting } from '../waiting.js';
 import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
 
@@ -48,7 +47,7 @@ type Configuration = Pick<
 > &
   Partial<Pick<RunConfiguration, 'advertiseIp' | 'port' | 'failoverTimeoutMs'>>;
 
-export interface DetachedJob extends Refusal {
+export interface DetachedJob {
   readonly command: 'run' | 'execute';
   /** Of the framework. */
   readonly name: string;
@@ -150,7 +149,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
       });
     const id = await (config.connectTimeoutMs === undefined ? withReachableMaster(masters, cancel, launch) : launch());
     if (id === null) return ExitCode.CANCELLED;
-    context.err(`mete: the job does not start again if its machine is lost: ${job.refusal}`);
+    context.err('mete: the job does not start again if its machine is lost: the master has --no-jobs');
     context.out(id);
     return ExitCode.OK;
   } catch (error) {

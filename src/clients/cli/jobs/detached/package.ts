@@ -1,7 +1,7 @@
 /**
- * What `mete run --detach` hands to its driver on a cluster with older peers: the command line, the files it names, and the credential. The agent
- * fetches the list into the driver's sandbox; its URL contains a password, which views of the cluster hide. The
- * credential is sent once, to the driver itself, and never stored.
+ * What `mete run --detach` hands to its driver on a master with `--no-jobs`: the command line, the files it names, and
+ * the credential. The agent fetches the list into the driver's sandbox; its URL contains a password, which views of the
+ * cluster hide. The credential is sent once, to the driver itself, and never stored.
  */
 import { MeteError } from '../../../../base/errors.js';
 import type { Exchange } from '../../../../base/exchange.js';

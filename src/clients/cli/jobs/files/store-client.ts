@@ -33,9 +33,9 @@ const REPORTED_BYTES = MIB;
 export interface StoreObstacle {
   readonly reason: string;
   readonly hint: string;
-  /** The master or an agent is an older release, or the master has `--no-jobs`. */
-  readonly isOfOlderPeer: boolean;
 }
+
+const NO_JOBS: StoreObstacle = { reason: 'the master has --no-jobs', hint: 'start it without --no-jobs' };
 
 export interface StoredContent {
   readonly id: ContentId;
@@ -64,17 +64,12 @@ export class StoreClient {
   /** Null if the store can be used. Throws the errors of the client. */
   async obstacle(): Promise<StoreObstacle | null> {
     const status = await this.readStatus();
-    if (status === null) {
-      const reason = 'the master is an older release, or has --no-jobs';
-      return { reason, hint: 'upgrade the master, and start it without --no-jobs', isOfOlderPeer: true };
-    }
+    return status === null ? NO_JOBS : status.unavailable;
+  }
 
-    const { unavailable, older_agents: older } = status;
-    if (older > 0) {
-      const reason = `the cluster has ${counted(older, 'agent')} of an older release`;
-      return { reason, hint: 'upgrade all agents', isOfOlderPeer: true };
-    }
-    return unavailable === null ? null : { ...unavailable, isOfOlderPeer: false };
+  /** False if the master has `--no-jobs`, and so no store either. Throws the errors of the client. */
+  async takesJobs(): Promise<boolean> {
+    return (await this.readStatus()) !== null;
   }
 
   /** The limit of each principal; 0 without a store. */

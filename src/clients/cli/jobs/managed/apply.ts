@@ -1,7 +1,5 @@
 /** `mete apply FILE`: shows the master's plan for the jobs of a file, asks, and applies all of them or none. */
 import { MeteError } from '../../../../base/errors.js';
-import { ownValue } from '../../../../base/fields.js';
-import { changedFields } from '../../../../jobs/core/changed-fields.js';
 import type { AppliedJob } from '../../../../protocol/job-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { clientOf } from '../../client-flags.js';
@@ -88,44 +86,11 @@ async function withFiles(
 }
 
 /** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
-function applying(
-  request: MasterClient,
-  jobs: readonly JobSpec[],
-  user: string | undefined,
-  context: CommandContext,
-): Apply {
-  const { err } = context;
+function applying(request: MasterClient, jobs: readonly JobSpec[], user: string | undefined): Apply {
   return async (versions) => {
     const body = { jobs, user, ...(versions === null ? { dry_run: true } : { versions }) };
-    try {
-      return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
-    } catch (error) {
-      if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-      await request('/jobs?limit=0'); // fails if the master runs no jobs
-      if (versions === null) err('mete: the master is an older version, so the jobs are applied one by one');
-      return applyEach(request, jobs, versions);
-    }
+    return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
   };
-}
-
-/** For masters without `POST /apply`. */
-async function applyEach(
-  request: MasterClient,
-  jobs: readonly JobSpec[],
-  versions: Parameters<Apply>[0],
-): Promise<AppliedJob[]> {
-  const applied: AppliedJob[] = [];
-  for (const spec of jobs) {
-    const { name, count = null } = spec;
-    const { spec: before = null, version: current = 0 } = (await findJob(request, name)) ?? {};
-    const fields = changedFields(before ?? { name }, spec);
-    const action = before === null ? 'create' : fields.length === 0 ? 'unchanged' : 'change';
-    const isSent = versions !== null && action !== 'unchanged';
-    const target = `/jobs/${encodeURIComponent(name)}?version=${ownValue(versions, name) ?? 0}`;
-    const version = isSent ? ((await request(target, spec)) as JobSummary).version : current;
-    applied.push({ name, action, version, fields, before, count, stopped: false, was_stopped: false });
-  }
-  return applied;
 }
 
 function planLines(plan: AppliedJob, given: JobSpec, usualUser: string | undefined): string[] {
@@ -166,7 +131,7 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   const request = clientOf(flags, context);
   const user = userOfJob(context.environment['METE_USER'] || (await defaultUser(request)));
   const jobs = await withFiles(await withRoles(request, given, role), user, request, flags, context);
-  const apply = applying(request, jobs, user, context);
+  const apply = applying(request, jobs, user);
   const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;
   await reportChanges(flags, context, async (report) => {

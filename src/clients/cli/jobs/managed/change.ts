@@ -80,11 +80,6 @@ async function targetOf(
 ): Promise<readonly [name: string, action: string]> {
   const [, job = text, indices] = (TAKING_INDICES.includes(verb) ? INDICES.exec(text) : null) ?? [];
   const name = await nameOfJob(request, job, true);
-  // An older master would ignore the revision.
-  if (to !== undefined && (await readJob(request, name)).versions === undefined) {
-    throw invalid('--to', to, 'the master is an older version, which keeps only one former version', 'remove it');
-  }
-
   const parameters = { indices, signal, target, revision: to?.toString(), take_over: takeOver?.toString() };
   const query = new URLSearchParams(defined(parameters)).toString();
   return [name, query === '' ? verb : `${verb === 'stop' ? 'cancel' : verb}?${query}`];

@@ -1,6 +1,5 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
-import { invalid } from '../../../../base/errors.js';
 import { integer } from '../../../../platform/settings/value-types.js';
 import {
   endOf,
@@ -50,7 +49,7 @@ function startText({ planned_start: start = null, promised }: JobSummary): strin
   return start === null ? '' : `${untilText(start)} (${promised === true ? 'promised' : 'estimate'})`;
 }
 
-/** JSON has the state that tables show. The master does not send FAILING, which older clients do not know. */
+/** JSON has the state that tables show. The master does not send FAILING. */
 function withShownState(job: JobSummary): object {
   return { ...job, state: shownState(job) };
 }
@@ -150,11 +149,6 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
     offset,
     limit: limit ?? (isBrief ? TERMINAL_JOBS : undefined),
   });
-  if (isQueue && response.jobs.some(({ position }) => position === undefined)) {
-    throw invalid('--queue', undefined, 'the master is an older version', 'upgrade it, or use mete why JOB');
-  }
-  if (isSelection && response.total === undefined)
-    context.err('mete: the master is an older version, and lists all jobs');
   if (flags.json === true) {
     context.out(JSON.stringify({ ...response, jobs: response.jobs.map(withShownState) }, null, 2));
     return;
@@ -182,10 +176,8 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
     context.err(wrapWords(text, context.terminal.columns, '  '));
   }
 
-  // After a failover, the state of running instances is unknown at first. Older masters count them as healthy.
-  const isUnknown = response.jobs.some(
-    ({ state, healthy, running }) => state === 'STARTING' || state === 'UPDATING' || healthy > running,
-  );
+  // After a failover, the state of running instances is unknown at first.
+  const isUnknown = response.jobs.some(({ state }) => state === 'STARTING' || state === 'UPDATING');
   const missing = isUnknown ? await missingTasks(request) : null;
   if (missing !== null) context.err(`mete: ${missing}`);
 }

@@ -207,11 +207,6 @@ export async function submitJob(
   });
 }
 
-/** Why a cluster with older peers or `--no-jobs` cannot take a detached job. */
-export interface Refusal {
-  readonly refusal: string;
-}
-
 /** A one-time job that has lost its description takes the same work back. The master refuses other work while it runs. */
 function yieldsName(job: JobSummary): boolean {
   return !job.service && job.schedule === null && (hasEnded(job) || job.description_lost === true);
@@ -233,19 +228,6 @@ async function createNamed(request: MasterClient, spec: JobSpec, given: string |
   return (await submitOnce(request, spec)) as JobSummary;
 }
 
-/**
- * The same ACLs would refuse a driver of this principal, with a less clear message. If the request had no principal,
- * the driver may still have one.
- */
-function isDeniedByAcls({ facts }: MeteError): boolean {
-  return facts.kind === 'ACL_DENIED' && facts.principal !== undefined;
-}
-
-/** Whether the master or an agent is an older release, or the master has `--no-jobs`. Throws those of the client. */
-export async function hasOlderPeers({ store }: JobClient): Promise<boolean> {
-  return (await store.obstacle())?.isOfOlderPeer === true;
-}
-
 /** The description of a detached job for which no flag has asked the master. */
 export interface DetachedSpec {
   /** `--name` */
@@ -254,35 +236,13 @@ export interface DetachedSpec {
   readonly describe: () => Promise<JobSpec>;
 }
 
-/** Submits a detached job. Only a cluster with older peers refuses one; other failures are thrown as MeteError. */
-export async function offerJob(
+/** Submits a detached job, and prints its name. Returns the exit code. */
+export async function startDetached(
   { givenName, describe }: DetachedSpec,
   client: JobClient,
-): Promise<JobSummary | Refusal> {
-  const { request } = client;
-  // A request that changes nothing comes first: after another one without a response, the master might have the job.
-  const mayRefuse = await hasOlderPeers(client);
-  if (mayRefuse && (await request('/jobs?limit=0').catch(() => null)) === null) {
-    return { refusal: 'the master does not take jobs' };
-  }
-
-  try {
-    return await createNamed(request, await describe(), givenName);
-  } catch (error) {
-    const isFinal = !(error instanceof MeteError) || error.code === 'UNAVAILABLE' || isDeniedByAcls(error);
-    if (isFinal || !mayRefuse) throw error;
-    return { refusal: `the master cannot take it: ${error.reason}` };
-  }
-}
-
-/** The same, and prints its name. Returns the exit code. */
-export async function startDetached(
-  spec: DetachedSpec,
-  client: JobClient,
   context: CommandContext,
-): Promise<number | Refusal> {
-  const job = await offerJob(spec, client);
-  if ('refusal' in job) return job;
+): Promise<number> {
+  const job = await createNamed(client.request, await describe(), givenName);
   printWarning(job, context);
   context.out(job.name);
   // Scripts read its output at once, which exists when it runs. In a full cluster they go on to submit more.
