@@ -19,15 +19,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { crc32 } from 'node:zlib';
 import { replaceFile } from '../base/replace-file.js';
 
 /** Older files are removed; each has up to a few megabytes. */
 export const MAX_CACHE_FILES = 48;
 const SUFFIX = '.v8';
 const CHECKSUM_BYTES = 4;
-/** For the headers of gzip, so that its output is one chunk. */
-const GZIP_ROOM_BYTES = 4096;
 const WRITABLE_BY_OTHERS = 0o022;
 
 /** The directory of the cache; null if there is none, as on Windows, whose permissions are not checked here. */
@@ -47,12 +45,6 @@ function isPrivateDirectory(path: string): boolean {
   return found.isDirectory() && isPrivate(found);
 }
 
-/** The CRC-32, which gzip writes before the length at its end. `zlib.crc32` needs Node 20.15. */
-function checksumOf(data: Buffer): number {
-  const stored = gzipSync(data, { level: 0, chunkSize: data.length + GZIP_ROOM_BYTES });
-  return stored.readInt32LE(stored.length - 8);
-}
-
 /** The cached data; undefined if it is missing, corrupted, or writable by another user. */
 export function readCache(directory: string, name: string): Buffer | undefined {
   let file: number | undefined;
@@ -63,7 +55,7 @@ export function readCache(directory: string, name: string): Buffer | undefined {
     if (!found.isFile() || !isPrivate(found)) return undefined;
     const content = readFileSync(file);
     const data = content.subarray(0, -CHECKSUM_BYTES);
-    return content.readInt32LE(data.length) === checksumOf(data) ? data : undefined;
+    return content.readUInt32LE(data.length) === crc32(data) ? data : undefined;
   } catch {
     return undefined;
   } finally {
@@ -95,7 +87,7 @@ export function writeCache(directory: string, name: string, create: () => Buffer
     const write = (file: number): void => {
       const data = create();
       const checksum = Buffer.alloc(CHECKSUM_BYTES);
-      checksum.writeInt32LE(checksumOf(data));
+      checksum.writeUInt32LE(crc32(data));
       writeFileSync(file, Buffer.concat([data, checksum]));
     };
     replaceFile(join(directory, name + SUFFIX), write, { survives: 'process-crash', mode: 0o600 });

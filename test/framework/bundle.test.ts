@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { SAVED_FORMS, WINDOWS_1252 } from '../base/saved-forms.js';
+import { REJECTED_FORMS, SAVED_FORMS } from '../base/saved-forms.js';
 import { builtInModules, bundleModule } from '../../src/framework/modules/shell/bundle.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-bundle-'));
@@ -56,17 +56,16 @@ test('TypeScript modules work, and the import of mete adds only the API for modu
   assert.ok(bundle.code.length < 20_000);
 });
 
-test('modules and their imports are read in the encodings in which they are saved', async () => {
+test('modules and their imports are read in all saved forms of UTF-8', async () => {
   const text = `import { word } from './word.js';\n${PARTS.replace('helper()', '`zählt ${word}`')}`;
-  const saved = { ...SAVED_FORMS, 'Windows-1252': WINDOWS_1252 };
-  for (const [form, save] of Object.entries(saved)) {
+  for (const [form, save] of Object.entries(SAVED_FORMS)) {
     writeFileSync(join(root, 'word.js'), save("export const word = 'größer';"));
     writeFileSync(join(root, 'saved.mjs'), save(text));
     const { module: job } = await bundleModule(join(root, 'saved.mjs'), root);
     assert.equal(job.run(0, {} as never), 'zählt größer', form);
   }
-  writeFileSync(join(root, 'saved.mjs'), WINDOWS_1252(`${PARTS}\nexport const other = 'ñandú';`));
-  const message = /^INVALID_ARGUMENT: module ".*saved\.mjs": line 6 is not UTF-8.*Windows-1252.*iconv/;
+  writeFileSync(join(root, 'saved.mjs'), REJECTED_FORMS['Windows-1252']!(`${PARTS}\nexport const other = 'ñandú';`));
+  const message = /^INVALID_ARGUMENT: module ".*saved\.mjs": it is not UTF-8.*iconv/;
   await assert.rejects(bundleModule(join(root, 'saved.mjs'), root), { message });
 });
 

@@ -239,7 +239,7 @@ slow('Jest', (t) => {
 
 for (const [name, check] of Object.entries(TOOL_CHECKS)) slow(`functions with ${name}`, (t) => check(installed(t)));
 
-for (const version of ['20.3.0', '20.18.3', '22.11.0', '24.21.0', '26.15.1']) {
+for (const version of ['20.19.0', '22.11.0', '24.21.0', '26.15.1']) {
   slow(`Node ${version}`, (t) => {
     assertTours(installed(t), [tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node')]);
   });

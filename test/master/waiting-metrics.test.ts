@@ -1,5 +1,6 @@
 /** Metrics of waiting frameworks by role and reason. */
 import assert from 'node:assert/strict';
+import { text as textOf } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { viewMetrics } from '../../src/master/core/views/index.js';
 import { snapshotMaster } from '../../src/sim/replay/replay-cores.js';
@@ -20,7 +21,7 @@ function subscribe(world: World, ...roles: string[]): FrameworkPeer {
   return world.framework({ roles, capabilities: [{ type: 'MULTI_ROLE' }] });
 }
 
-test('frameworks that have had no offer for a while are counted by role and reason', () => {
+test('frameworks that have had no offer for a while are counted by role and reason', async () => {
   const world = new World();
   const ads = subscribe(world, 'ads');
   assert.deepEqual(waiting(world), {}, 'it has just subscribed');
@@ -40,7 +41,7 @@ test('frameworks that have had no offer for a while are counted by role and reas
     'role_eng/a/reason_used': 2,
     'role_eng/b/reason_used': 2,
   });
-  const text = [...prometheusPieces(viewMetrics(world.state, world.nowMs))].join('');
+  const text = await textOf(prometheusPieces(viewMetrics(world.state, world.nowMs)));
   assert.match(text, /^master_waiting_frameworks\{role="eng\/a",reason="used"\} 2$/m);
 });
 

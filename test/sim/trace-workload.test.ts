@@ -436,7 +436,7 @@ test('errors have file, line, column, value and hint', async () => {
     ['task_events.csv', '5,,1,0,,77,u,0,0,1,1,0,0', /column 6 \(event_type\) "77": unknown event type/],
     ['e.csv.gz', 'not packed', /it cannot be read \(incorrect header check\)/],
     ['f.tar', 'x'.repeat(600), /it cannot be read \(it is not a tar archive\)/],
-    ['g.parquet', 'PAR1\0\0', /g\.parquet": it is a Parquet file, not text; export it as CSV/],
+    ['g.parquet', 'PAR1\0\0', /g\.parquet": it is not UTF-8 text; save it as UTF-8/],
     ['part-00000-of-00500.csv', '0,,3,0,bob,3,a,b', /:1 .*it has 8 columns, expected 13; write time,missing/],
     ['instance_events.json', '{"ti', /events\.json:1 "{\\"ti": it is not a valid JSON object/],
   ];

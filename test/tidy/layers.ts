@@ -69,8 +69,6 @@ export const MODULES: readonly SourceModule[] = [
   // Names of files as bytes.
   impure('base/file-names.ts', 0),
   impure('base/replace-file.ts', 0),
-  // Uses node:zlib.
-  impure('base/crc32.ts', 0),
   impure('base/package-folder.ts', 1),
   impure('base/own-user.ts', 1),
   impure('base/long-timer.ts', 1, {}, { also: ['base/wait.ts'] }),
@@ -97,7 +95,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('platform/http', 2),
   impure('platform/ha', 2, { 'node-zookeeper-client': 'zookeeper-package', etcd3: '' }),
   impure('platform/storage', 2, { lmdb: '', s3mini: 's3-package' }),
-  impure('platform/telemetry', 2, { pino: '', 'prom-client': 'prom-client-package' }),
+  impure('platform/telemetry', 3, { pino: '', 'prom-client': 'prom-client-package' }),
   impure('platform/settings', 2, { yaml: 'yaml-text' }),
 
   impure('containers/archive', 0, { zstddec: 'zstd' }),

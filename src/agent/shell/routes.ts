@@ -145,7 +145,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     },
   });
   const exporter = new MetricsExporter(AGENT_METRICS);
-  type Print = () => Iterable<string> | Promise<Iterable<string>>;
+  type Print = () => Iterable<string> | AsyncIterable<string> | Promise<Iterable<string>>;
   const metrics = (path: string, print: Print, contentType: string): Route => ({
     method: 'GET',
     path,

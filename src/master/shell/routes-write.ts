@@ -6,9 +6,9 @@ import { parseDuration } from '../../base/duration.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { MAX_VALUES, tooMany } from '../../base/parse-limits.js';
+import { decodeText } from '../../base/text-decoder.js';
 import { respondText } from '../../platform/http/responses.js';
 import { readBody } from '../../platform/http/body.js';
-import { utf8Body } from '../../platform/http/body-text.js';
 import { parseJsonBody } from '../../platform/http/json-body.js';
 import type { PathParameters, Route } from '../../platform/http/router.js';
 import { type Resource, resource } from '../../protocol/messages/common.js';
@@ -265,7 +265,7 @@ export function writeRoutes({ access, leadershipStatus, operatorRequests }: Writ
     async handle(exchange, parameters) {
       const principal = authenticatePrincipal(access, exchange, 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
-      const body = utf8Body(await readBody(exchange, MAX_BODY_BYTES)).toString();
+      const body = decodeText(await readBody(exchange, MAX_BODY_BYTES), { field: 'body', value: undefined });
       let call: ExternalCall;
       try {
         call = write(body, principal === null ? {} : { principal }, exchange, parameters);

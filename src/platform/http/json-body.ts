@@ -1,7 +1,8 @@
 /** Parses JSON bodies like Mesos: at most 200 levels deep, with the error texts of its parser. */
+import { isUtf8 } from 'node:buffer';
 import { MeteError } from '../../base/errors.js';
 import { exceededJsonLimit, MAX_VALUES, tooDeep, tooMany, tooManyKeys } from '../../base/parse-limits.js';
-import { utf8Body } from './body-text.js';
+import { decodeText } from '../../base/text-decoder.js';
 
 /** Characters of the text in a syntax error. */
 const NEAR_LENGTH = 100;
@@ -19,7 +20,7 @@ export interface ParseBodyOptions {
  */
 export function parseJsonBody(body: Uint8Array, options: ParseBodyOptions = {}): unknown {
   const { maxValues = MAX_VALUES.item, allowsSurrogates = false } = options;
-  const text = bytesOf(body).toString();
+  const text = textOf(body);
   const limit = exceededJsonLimit(text, maxValues);
   if (limit === 'depth') throw unreadable(text, 0, undefined, ` (${tooDeep({ field: 'body' }).reason})`);
   if (limit === 'values') throw tooMany({ field: 'body', value: `${body.length} bytes` }, maxValues);
@@ -52,9 +53,13 @@ function loneSurrogateIn(text: string): number {
   return -1;
 }
 
-function bytesOf(body: Uint8Array): Buffer {
+function textOf(body: Uint8Array): string {
+  // A streaming decoder is several times slower, and most calls have a small body without a byte order mark.
+  const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  if (bytes[0] !== 0xef && isUtf8(bytes)) return bytes.toString();
+
   try {
-    return utf8Body(body);
+    return decodeText(bytes, { field: 'body', value: `${bytes.length} bytes` });
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     const { field, value, reason, hint } = error;

@@ -3,8 +3,8 @@
  * (four bytes each, little-endian) and the payload as msgpack: first the header, then one list of events for each
  * write. Each frame can be read without the others, so a truncated tail does not affect the frames before it.
  */
+import { crc32 } from 'node:zlib';
 import { Packr } from 'msgpackr';
-import { crc32 } from '../../base/crc32.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 
 /** The protocol version of the messages in it. A program reads journals of its own version and of older ones. */

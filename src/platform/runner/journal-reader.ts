@@ -3,7 +3,7 @@
  * machine crashed during a write: such a truncated tail is reported and skipped.
  */
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { crc32 } from '../../base/crc32.js';
+import { crc32 } from 'node:zlib';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { migrateEvent } from '../../protocol/stored/migrations/journal.js';
 import { readAt } from '../system/files.js';

@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import { join } from 'node:path';
-import { crc32 } from '../../base/crc32.js';
+import { crc32 } from 'node:zlib';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
 import { MIB } from '../../base/size.js';
 import {
@@ -68,7 +68,7 @@ function seal(record: CheckpointRecord): Buffer {
 
 /** Verifies the checksum and decodes the record. Throws MeteError. */
 function unseal(value: Buffer): CheckpointRecord {
-  const whole = value.length > CHECKSUM_BYTES && value.readUInt32LE(0) === crc32(value, CHECKSUM_BYTES);
+  const whole = value.length > CHECKSUM_BYTES && value.readUInt32LE(0) === crc32(value.subarray(CHECKSUM_BYTES));
   if (whole) return decodeCheckpoint(value.subarray(CHECKSUM_BYTES));
   const detail = { field: 'record', value: `${value.length} bytes`, reason: 'checksum mismatch' };
   throw new MeteError('INVALID_MESSAGE', { ...detail, hint: 'restore it from a backup' });

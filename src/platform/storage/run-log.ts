@@ -17,7 +17,7 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, readSync, writeSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { crc32 } from '../../base/crc32.js';
+import { crc32 } from 'node:zlib';
 import { MeteError } from '../../base/errors.js';
 import { type CheckpointRecord, decodeCheckpoint, encodeCheckpoint } from '../../protocol/stored/checkpoint.js';
 import { isDiskFull } from '../system/disk-space.js';

@@ -2,6 +2,8 @@
  * Converts metrics with Mesos' names (`master/tasks_running`) to the Prometheus text format 0.0.4. Roles and resources
  * in names become labels. Mesos does not distinguish counters and gauges, so all metrics are untyped.
  */
+import { TimeSlice } from '../http/time-slices.js';
+import { Registry } from './prom-client-package.js';
 
 /** Metrics by Mesos' name. */
 export type Metrics = Readonly<Record<string, number>>;
@@ -31,17 +33,12 @@ const FAMILIES: readonly { pattern: RegExp; labels: readonly string[] }[] = [
 
 interface Sample {
   readonly metric: string;
-  readonly labels: string;
+  readonly labels: Readonly<Record<string, string>>;
 }
 
 function metricName(path: string): string {
   const name = path.replace(/[^a-zA-Z0-9_:]/g, '_');
   return /^(\d|$)/.test(name) ? `_${name}` : name;
-}
-
-function labelText(name: string, value: string): string {
-  const escaped = value.replace(/\\/g, '\\\\').replace(/"/g, '\\"').replace(/\n/g, '\\n');
-  return `${name}="${escaped}"`;
 }
 
 function sampleOf(path: string): Sample {
@@ -53,35 +50,43 @@ function sampleOf(path: string): Sample {
     const tail = groups.slice(1 + labels.length);
     return {
       metric: metricName([head, ...tail].join('_')),
-      labels: `{${values.map((value, i) => labelText(labels[i]!, value)).join(',')}}`,
+      labels: Object.fromEntries(values.map((value, i) => [labels[i]!, value])),
     };
   }
-  return { metric: metricName(path), labels: '' };
+  return { metric: metricName(path), labels: {} };
 }
 
-function printValue(value: number): string {
-  if (Number.isNaN(value)) return 'NaN';
-  if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';
-  return String(value);
-}
+/** Longer texts are sent in chunks of about this length. */
+const CHUNK_LENGTH = 512 * 1024;
 
-/** Prometheus text in pieces, sorted by name. Of duplicate names and labels the first is kept. */
-export function* prometheusPieces(groups: MetricGroups): Generator<string> {
-  const metrics = new Map<string, Map<string, number>>();
+/** Prometheus text in pieces, sorted by name, with pauses. Of duplicate names and labels the first is kept. */
+export async function* prometheusPieces(groups: MetricGroups): AsyncGenerator<string> {
+  const slice = new TimeSlice();
+  const metrics = new Map<string, Map<string, { labels: Sample['labels']; value: number }>>();
   for (const figures of groups) {
     for (const [path, value] of Object.entries(figures)) {
       const { metric, labels } = sampleOf(path);
-      const samples = metrics.get(metric) ?? new Map<string, number>();
-      metrics.set(metric, samples);
-      if (!samples.has(labels)) samples.set(labels, value);
+      if (!metrics.has(metric)) metrics.set(metric, new Map());
+      const key = JSON.stringify(labels);
+      if (!metrics.get(metric)!.has(key)) metrics.get(metric)!.set(key, { labels, value });
     }
-    yield '';
+    if (slice.isOver) await slice.next();
   }
-  for (const metric of [...metrics.keys()].sort()) {
-    let text = `# TYPE ${metric} untyped\n`;
-    for (const [labels, value] of metrics.get(metric)!) text += `${metric}${labels} ${printValue(value)}\n`;
-    yield text;
+
+  let text = '';
+  for (const name of [...metrics.keys()].sort()) {
+    // The classes of prom-client have no untyped metric, but a registry prints whatever `get` returns.
+    const values = [...metrics.get(name)!.values()];
+    const registry = new Registry();
+    registry.registerMetric({ name, get: () => ({ name, help: name, type: 'untyped', values }) } as never);
+    text += await registry.metrics();
+    if (text.length >= CHUNK_LENGTH) {
+      yield text;
+      text = '';
+    }
+    if (slice.isOver) await slice.next();
   }
+  if (text !== '') yield text;
 }
 
 /** The sorted names of a group; those before `next` are written. */

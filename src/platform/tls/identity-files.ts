@@ -28,7 +28,7 @@ export function readPem(path: string, flag: string, isListed = false): string {
     const hint = `convert it: openssl ${program} -inform DER -in ${path} -out NEW.pem`;
     throw invalid(flag, path, 'it is in DER, not in PEM', hint);
   }
-  // It is UTF-16. Otherwise comments may be in any code page, and the rest is ASCII.
+  // This rejects UTF-16. Otherwise comments may be in any code page, and the rest is ASCII.
   if (bytes.includes(0) && !isListed) return decodeText(bytes, { field: flag, value: path });
   return bytes.toString('utf8').replace(/\r\n?/g, '\n');
 }

@@ -1,5 +1,6 @@
 /** Judges a load test, a step or a run of a search: whether rate and objective were kept, and if not, why. */
 import { valueText } from '../../charts/units.js';
+import { medianOf } from '../report/shift.js';
 import { type Row, SILENT_MS } from './figures.js';
 import type { Objective } from './objective.js';
 
@@ -223,8 +224,7 @@ function inFlight(samples: readonly BacklogSample[], figures: Row): number {
 }
 
 function median(samples: readonly Pick<BacklogSample, 'tasks'>[]): number {
-  const sorted = samples.map(({ tasks }) => tasks).sort((a, b) => a - b);
-  return sorted[sorted.length >> 1]!;
+  return medianOf(samples.map(({ tasks }) => tasks));
 }
 
 function useOf({ clusterUse = 0, agentUse = clusterUse }: Row): number {

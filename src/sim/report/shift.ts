@@ -1,6 +1,7 @@
 /** How a figure compares between the runs of two versions. The outcomes and the statistics are those of the gate. */
 import { counted } from '../../base/counted.js';
-import { MIN_RATIO, MIN_SAMPLES, quantile } from './estimate.js';
+import { median as d3Median } from '../../charts/d3-package.js';
+import { MIN_RATIO, MIN_SAMPLES } from './estimate.js';
 import { type Change, judgeChange, largestFactor, logarithmOf, PASS_MARGIN } from './regression.js';
 import { differenceOf } from './t-test.js';
 
@@ -34,11 +35,9 @@ export interface Runs extends Conditions, Pick<Change, 'better' | 'before' | 'af
 /** On a loaded machine, fewer runs of equal code may differ by any factor. */
 export const LEAST_BUSY_RUNS = 3;
 
+/** NaN if there are no values. */
 export function medianOf(values: readonly number[]): number {
-  return quantile(
-    values.toSorted((a, b) => a - b),
-    0.5,
-  );
+  return d3Median(values) ?? NaN;
 }
 
 /** Noise does not explain this factor between a run and the median of its side. */

@@ -11,6 +11,7 @@ import type { Resource } from '../../protocol/messages/common.js';
 import type { OPERATOR_RESPONSES, OperatorResponseBody } from '../../protocol/messages/operator.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
+import { medianOf } from '../report/shift.js';
 import { amountsOfMessages } from './model/amounts.js';
 import { createSimulatedAgent, type SimulatedAgent } from './model/simulated-agent.js';
 import { createSimulatedFramework, type SimulatedFramework } from './model/framework-state.js';
@@ -155,6 +156,5 @@ function medianLengthMs(ended: readonly TaskMessage[]): number {
     const sinceMs = runningSinceMs(task);
     return endSeconds === undefined || sinceMs === undefined ? [] : [Math.max(1, endSeconds * 1000 - sinceMs)];
   });
-  if (lengths.length === 0) return Infinity;
-  return Math.round(lengths.sort((a, b) => a - b)[lengths.length >> 1]!);
+  return lengths.length === 0 ? Infinity : Math.round(medianOf(lengths));
 }

@@ -32,8 +32,7 @@ warning. Sizes have the units \`B\`, \`KB\`, \`MB\`, \`GB\` and \`TB\` in powers
 the format of a value includes \`file://path\`, it can be read from a file. Boolean flags are disabled by \`--no-\`, as
 in \`--no-switch-user\`.
 
-Files may be encoded in UTF-8 or UTF-16, with or without a byte order mark, with any line ends. Windows-1252 is accepted
-if the text is not ambiguous; otherwise the error has the line and a command to convert the file.
+Files must be in UTF-8, with or without a byte order mark, with any line ends.
 `;
 
 function cell(text: string): string {

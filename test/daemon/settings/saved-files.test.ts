@@ -10,7 +10,7 @@ import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { readCredential, readCredentials, readSecret } from '../../../src/platform/settings/credentials.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { parseWhitelist, watchWhitelist } from '../../../src/master/shell/whitelist.js';
-import { SAVED_FORMS, WINDOWS_1252 } from '../../base/saved-forms.js';
+import { REJECTED_FORMS, SAVED_FORMS } from '../../base/saved-forms.js';
 
 const silent = (text: string): never => assert.fail(text);
 const master = (flags: Record<string, unknown>, file?: string): unknown => loadConfig(MASTER_SETTINGS, flags, {}, file);
@@ -48,7 +48,7 @@ const VALUE_TYPES: Readonly<Record<string, readonly [text: string, read: (path: 
   whitelist: ['first.example\nsecond.example\n', hostsOf],
 };
 
-test('reads each file type in all encodings with the same result', async () => {
+test('reads each file type in all saved forms with the same result, and rejects other encodings', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-saved-'));
   const path = join(directory, 'file');
   const resultOf = async (bytes: Buffer, read: (path: string) => unknown): Promise<unknown> => {
@@ -58,11 +58,16 @@ test('reads each file type in all encodings with the same result', async () => {
   try {
     for (const [kind, [text, read]] of Object.entries(VALUE_TYPES)) {
       const expected = await resultOf(Buffer.from(text), read);
-      for (const [form, save] of Object.entries({ ...SAVED_FORMS, 'Windows-1252': WINDOWS_1252 })) {
+      for (const [form, save] of Object.entries(SAVED_FORMS)) {
         assert.deepEqual(await resultOf(save(text), read), expected, `${kind}, ${form}`);
       }
-      const ambiguous = resultOf(WINDOWS_1252(`${text}\nñandú`), read);
-      await assert.rejects(ambiguous, /"[^"]+": line \d+ is not UTF-8.*Windows-1252.*iconv/s, kind);
+      for (const [form, save] of Object.entries(REJECTED_FORMS)) {
+        await assert.rejects(
+          resultOf(save(`${text}\nñandú`), read),
+          /"[^"]+": it is not UTF-8.*iconv/s,
+          `${kind}, ${form}`,
+        );
+      }
     }
   } finally {
     rmSync(directory, { recursive: true });
@@ -84,7 +89,7 @@ test('reads the ways in which people write a whitelist', () => {
 test('the parsers return the values of the texts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-saved-'));
   const path = join(directory, 'file');
-  const save = SAVED_FORMS['UTF-16LE as PowerShell writes it']!;
+  const save = SAVED_FORMS['UTF-8 with a byte order mark']!;
   const written = (kind: string): string => (writeFileSync(path, save(VALUE_TYPES[kind]![0]), { mode: 0o600 }), path);
   try {
     assert.deepEqual(await hostsOf(written('whitelist')), ['first.example', 'second.example']);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJsonBody } from '../../../src/platform/http/json-body.js';
-import { SAVED_FORMS, WINDOWS_1252 } from '../../base/saved-forms.js';
+import { REJECTED_FORMS, SAVED_FORMS } from '../../base/saved-forms.js';
 import { inSmallHeap } from '../../base/small-heap.js';
 
 test('reports the line and text of a syntax error', () => {
@@ -42,15 +42,16 @@ test('counts the lines of a large body with little memory', async () => {
   assert.match(said, /syntax error at line 25165822 near: x/);
 });
 
-test('reads bodies in other encodings', () => {
+test('reads bodies in all saved forms of UTF-8, and rejects other encodings', () => {
   const value = { role: 'größe', weight: 2 };
   for (const [form, save] of Object.entries(SAVED_FORMS)) {
     assert.deepEqual(parseJsonBody(save(JSON.stringify(value, null, 1))), value, form);
   }
-  assert.deepEqual(parseJsonBody(WINDOWS_1252('{"role": "größe", "weight": 2}')), value);
-  const reason = /^Failed to parse body into JSON: line 1 is not UTF-8; .*Windows-1252/;
-  assert.throws(() => parseJsonBody(WINDOWS_1252('{"role": "ñandú"}')), { code: 'INVALID_MESSAGE', reason });
+  const reason = 'Failed to parse body into JSON: it is not UTF-8 text';
+  for (const save of Object.values(REJECTED_FORMS)) {
+    assert.throws(() => parseJsonBody(save(JSON.stringify(value))), { code: 'INVALID_MESSAGE', reason });
+  }
   // The nesting depth is checked after decoding.
-  const deep = Buffer.from(`{"a": "\\"", "b": ${'['.repeat(300)}`, 'utf16le');
+  const deep = Buffer.from(`\ufeff{"a": "\\"", "b": ${'['.repeat(300)}`);
   assert.throws(() => parseJsonBody(deep), { code: 'INVALID_MESSAGE', reason: /line 1 near: .*more than 200 levels/ });
 });

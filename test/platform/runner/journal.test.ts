@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { crc32 } from '../../../src/base/crc32.js';
+import { crc32 } from 'node:zlib';
 import fc from '../../property.js';
 import { MeteError } from '../../../src/base/errors.js';
 import { createJournal, type JournalOptions } from '../../../src/platform/runner/journal.js';

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { crc32, crc32ByTable } from '../../../src/base/crc32.js';
 import { MeteError } from '../../../src/base/errors.js';
 import type { CheckpointRecord } from '../../../src/protocol/stored/checkpoint.js';
 import { RunLog } from '../../../src/platform/storage/run-log.js';
@@ -148,11 +147,4 @@ test('compaction limits the size of the log; commits during a compaction stay in
   await log.close();
   assert.ok(largest < 20_000_000, `${largest} bytes`);
   assert.deepEqual(contentOf(path), { 'runs/c/executor.info': 'last' });
-});
-
-test('both checksum implementations agree', () => {
-  const bytes = Buffer.from('123456789');
-  assert.equal(crc32(bytes), 0xcbf43926);
-  assert.equal(crc32ByTable(bytes), 0xcbf43926);
-  assert.equal(crc32(bytes, 4), crc32ByTable(bytes, 4));
 });

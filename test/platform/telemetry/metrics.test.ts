@@ -1,14 +1,18 @@
 /** Metrics in Prometheus format and as a snapshot; metrics of the process. */
 import assert from 'node:assert/strict';
+import { text as textOf } from 'node:stream/consumers';
 import test from 'node:test';
 import fc from '../../property.js';
 import { watchProcess } from '../../../src/platform/telemetry/process-metrics.js';
 import { type Metrics, prometheusPieces, snapshotPieces } from '../../../src/platform/telemetry/prometheus.js';
 
-const prometheusText = (...groups: Metrics[]): string => [...prometheusPieces(groups)].join('');
+/** Without the lines of help, which repeat the names. */
+async function prometheusText(...groups: Metrics[]): Promise<string> {
+  return (await textOf(prometheusPieces(groups))).replace(/^# HELP (\S+) \1\n/gm, '');
+}
 
-test('[F28] converts roles and resources in metric names to Prometheus labels', () => {
-  const text = prometheusText({
+test('[F28] converts roles and resources in metric names to Prometheus labels', async () => {
+  const text = await prometheusText({
     'master/tasks_running': 3,
     'allocator/mesos/allocation_run_ms/p99': 0.25,
     'allocator/mesos/roles/eng/ads/shares/dominant': 0.5,
@@ -27,7 +31,7 @@ test('[F28] converts roles and resources in metric names to Prometheus labels', 
   assert.equal(
     text,
     `# TYPE _0_x_y untyped
-_0_x_y NaN
+_0_x_y Nan
 # TYPE a untyped
 a +Inf
 # TYPE allocator_mesos_allocation_run_ms_p99 untyped
@@ -54,20 +58,20 @@ master_task_failed{source="agent",reason="gc_error"} 7
 master_tasks_running 3
 `,
   );
-  assert.equal(prometheusText({}), '');
-  assert.equal(prometheusText({ 'a/b': 1, 'a.b': 2 }), '# TYPE a_b untyped\na_b 1\n');
+  assert.equal(await prometheusText({}), '');
+  assert.equal(await prometheusText({ 'a/b': 1, 'a.b': 2 }), '# TYPE a_b untyped\na_b 1\n');
 });
 
-test('prints valid Prometheus text without duplicate samples for any names', () => {
-  fc.assert(
-    fc.property(fc.dictionary(fc.string(), fc.double()), (figures) => {
+test('prints valid Prometheus text without duplicate samples for any names', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.dictionary(fc.string(), fc.double()), async (figures) => {
       const samples = new Set<string>();
-      for (const line of prometheusText(figures).split('\n').slice(0, -1)) {
+      for (const line of (await prometheusText(figures)).split('\n').slice(0, -1)) {
         if (line.startsWith('#')) {
           assert.match(line, /^# TYPE [a-zA-Z_:][a-zA-Z0-9_:]* untyped$/);
           continue;
         }
-        const match = /^([a-zA-Z_:][a-zA-Z0-9_:]*(?:\{.*\})?) (NaN|[+-]Inf|-?[\d.]+(?:e[+-]\d+)?)$/s.exec(line);
+        const match = /^([a-zA-Z_:][a-zA-Z0-9_:]*(?:\{.*\})?) (Nan|[+-]Inf|-?[\d.]+(?:e[+-]\d+)?)$/s.exec(line);
         assert.ok(match, line);
         assert.ok(!samples.has(match[1]!));
         samples.add(match[1]!);

@@ -7,6 +7,7 @@ import type { EngineFactory } from '../../../allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../../allocator/hierarchical-allocator.js';
 import type { Offer } from '../../../allocator/model.js';
 import { parseResources } from '../../../resources/parse-text.js';
+import { medianOf } from '../../../sim/report/shift.js';
 import { formatTable } from '../table.js';
 import { fastestRun } from './demo-warm-run.js';
 
@@ -36,11 +37,6 @@ function digest(seed: number, offers: readonly Offer[]): number {
     for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   }
   return hash;
-}
-
-function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[sorted.length >> 1]!;
 }
 
 function measure(name: string, engine: EngineFactory, size: CycleSize): CycleResult {
@@ -78,15 +74,15 @@ export function demonstrateCycle(
   const results = engines.map(({ name, factory }) =>
     fastestRun(
       () => measure(name, factory, size),
-      ({ cyclesMs }) => median(cyclesMs),
+      ({ cyclesMs }) => medianOf(cyclesMs),
     ),
   );
   for (const result of results) {
     if (result.digest !== results[0]!.digest) throw new Error(`${result.engine} and ${results[0]!.engine} differ`);
   }
-  const best = Math.min(...results.map((result) => median(result.cyclesMs)));
+  const best = Math.min(...results.map((result) => medianOf(result.cyclesMs)));
   const rows = results.map((result) => {
-    const ms = median(result.cyclesMs);
+    const ms = medianOf(result.cyclesMs);
     const perOffer = result.offers === 0 ? '-' : `${((ms * 1000) / result.offers).toFixed(2)} µs`;
     const ratio = `${(ms / best).toFixed(2)} x`;
     return [result.engine, `${ms.toFixed(2)} ms`, String(result.offers), perOffer, ratio];

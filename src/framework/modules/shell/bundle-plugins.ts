@@ -138,7 +138,8 @@ export function sourceFiles(packages: BundlePackages, configs: TypeScriptConfigs
       serveSentPlaces(set);
       set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
         const bytes = await readFile(path);
-        const isPlain = isUtf8(bytes) && !bytes.includes(0);
+        // The user cannot convert the files of a package, so they are read as Node reads them.
+        const isPlain = /[\\/]node_modules[\\/]/.test(path) || (isUtf8(bytes) && !bytes.includes(0));
         const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
 
         if (/\.(json|txt)$/.test(path)) return isPlain ? null : { contents: text, loader: 'default' };

@@ -10,7 +10,7 @@
  *
  * A block depends on no other, so a corrupted one costs only its own records.
  */
-import { crc32 } from '../../../base/crc32.js';
+import { crc32 } from 'node:zlib';
 import { launchMsIn } from '../../../protocol/launch-time.js';
 import { type CommandExit, NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
@@ -173,7 +173,7 @@ export class BlockWriter {
     bytes.writeUInt32LE(this.count, 12);
     bytes.writeUInt32LE(json.length, 16);
     this.describeRows(bytes, tables.gaps.length > 0 ? GAPS : 0);
-    bytes.writeUInt32LE(crc32(bytes, 8), 4);
+    bytes.writeUInt32LE(crc32(bytes.subarray(8)), 4);
     this.count = this.nameLength = 0;
     return new Block(bytes);
   }
@@ -360,7 +360,7 @@ function isTorn(rest: Buffer): boolean {
   if (rest.indexOf(MARK) !== 0) return false;
   const whole = Buffer.from(rest);
   whole.writeUInt32LE(rest.length, 8);
-  return rest.readUInt32LE(8) > rest.length && crc32(whole, 8) !== rest.readUInt32LE(4);
+  return rest.readUInt32LE(8) > rest.length && crc32(whole.subarray(8)) !== rest.readUInt32LE(4);
 }
 
 /** The blocks in the bytes of a file, in order; null for corrupted bytes. A torn last block is ignored. */
@@ -369,7 +369,7 @@ export function* blocksIn(file: Buffer): Generator<Block | null> {
   for (let at = file.indexOf(MARK); at >= 0 && at + HEADER_BYTES <= file.length;) {
     const length = file.readUInt32LE(at + 8);
     const bytes = file.subarray(at, at + length);
-    if (length >= HEADER_BYTES && bytes.length === length && crc32(bytes, 8) === bytes.readUInt32LE(4)) {
+    if (length >= HEADER_BYTES && bytes.length === length && crc32(bytes.subarray(8)) === bytes.readUInt32LE(4)) {
       if (at > expectedAt) yield null;
       yield new Block(bytes);
       expectedAt = at + length;
