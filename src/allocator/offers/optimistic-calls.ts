@@ -23,6 +23,13 @@ export class OptimisticCalls {
     return available.minus(state.scheduler.withheld.get(index) ?? Resources.EMPTY);
   }
 
+  /** Whether a promised start or the restart of a service has a claim on an agent. */
+  hasPromisesOn(agentId: string): boolean {
+    const state = this.settledState();
+    const parts = state.scheduler.cache?.hostOf.get(agentOf(state, agentId).index)?.parts ?? [];
+    return parts.some(({ claim }) => claim.kind === 'place' || (claim.kind === 'start' && claim.isPromised));
+  }
+
   /** The agents on which resources are kept for a planned start or a gang. */
   *agentsWithPlans(): Generator<string> {
     const { scheduler, gangs, agents } = this.settledState();

@@ -69,7 +69,9 @@ for (const [what, theirs, expected] of RACES) {
 
     if (theirs === null) decline(other, [exclusive]);
     else other.launch(exclusive, task('theirs', exclusive, theirs));
-    assert.deepEqual(launched(agent), expected);
+    assert.deepEqual([launched(agent), ends(holder)], [expected, []]);
+
+    world.advance(1000);
     assert.deepEqual(ends(holder), expected.at(-1) === 'mine' ? [] : ['TASK_LOST REASON_INVALID_OFFERS']);
     assert.deepEqual(other.take('RESCIND'), []);
   });
@@ -494,7 +496,7 @@ test('a framework whose first launch came too late gets the time for its next on
 
   const quick = world.responder(world.framework({ name: 'quick' }));
   quick.respond = ([offer]) => quick.peer.launch(offer, task(offer.id, offer, AGENT));
-  world.play(20_000);
+  world.play(25_000);
   assert.equal(launched(agent).length, 1);
   assert.deepEqual(ends(slow.peer), ['TASK_LOST REASON_INVALID_OFFERS']);
 

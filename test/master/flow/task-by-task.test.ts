@@ -9,6 +9,8 @@ import { decline, RespondingWorld } from './responders.js';
 
 const AGENT = 'cpus:4;mem:4096;disk:100;ports:[1-9]';
 const LOST = 'TASK_LOST REASON_INVALID_OFFERS';
+/** How long an ACCEPT waits for the tasks of others to end. */
+const WAIT_MS = 10_000;
 
 const launch = (...taskInfos) => ({ type: 'LAUNCH', launch: { taskInfos } }) as const;
 const cpus = (id, offer, amount, more = {}) => task(id, offer, `cpus:${amount};mem:64`, more);
@@ -41,11 +43,12 @@ function lostRace(theirs = 'cpus:1;mem:64', config = {}) {
 }
 
 test('a waiting ACCEPT loses only the tasks that do not fit, and names the cause', () => {
-  const { agent, holder, other, held, exclusive } = race();
+  const { world, agent, holder, other, held, exclusive } = race();
   holder.launch(held, ...['a', 'b', 'c', 'd'].map((id) => cpus(id, held, 1)));
   assert.deepEqual(launched(agent), []);
 
   other.launch(exclusive, cpus('theirs', exclusive, 1));
+  world.advance(WAIT_MS);
   assert.deepEqual(launched(agent), ['theirs', 'a', 'b', 'c']);
   assert.deepEqual(
     holder.statuses().map(({ taskId, state, message }) => [taskId, state, message]),
@@ -54,17 +57,19 @@ test('a waiting ACCEPT loses only the tasks that do not fit, and names the cause
 });
 
 test('after a task that does not fit, the next is tried', () => {
-  const { agent, holder, held } = lostRace('cpus:2;mem:64;ports:[1-1]');
+  const { world, agent, holder, held } = lostRace('cpus:2;mem:64;ports:[1-1]');
   const onPort = task('port', held, 'cpus:1;mem:64;ports:[1-1]');
   holder.launch(held, cpus('large', held, 3), onPort, cpus('small', held, 2));
+  world.advance(WAIT_MS);
   assert.deepEqual([launched(agent), ends(holder)], [['small'], [`large ${LOST}`, `port ${LOST}`]]);
 });
 
 test('an executor is charged to the first task that starts, and only to that', () => {
-  const { agent, holder, held } = lostRace();
+  const { world, agent, holder, held } = lostRace();
   const executor = { executorId: 'e', command: { value: 'run' }, resources: resources('cpus:1;mem:32') };
   const tasks = [3, 1, 1, 1].map((amount, i) => cpus(`t${i}`, held, amount, { executor, command: undefined }));
   holder.launch(held, ...tasks);
+  world.advance(WAIT_MS);
 
   const runs = agent.take('RUN_TASK').map((run) => `${run.task.taskId} ${run.launchExecutor}`);
   assert.deepEqual(runs, ['t1 true', 't2 false']);
@@ -81,13 +86,14 @@ test('invalid tasks get TASK_ERROR, and take nothing from the valid ones', () =>
 });
 
 test('a task group starts whole or not at all, beside single tasks', () => {
-  const { agent, holder, held } = lostRace();
+  const { world, agent, holder, held } = lostRace();
   const group = (id, ...amounts) => {
     const executor = { executorId: id, type: 'DEFAULT', resources: resources('cpus:0.5;mem:32;disk:10') };
     const tasks = amounts.map((amount, i) => cpus(`${id}${i}`, held, amount));
     return { type: 'LAUNCH_GROUP', launchGroup: { executor, taskGroup: { tasks } } } as const;
   };
   holder.accept([held], [group('large', 1, 2), launch(cpus('single', held, 1)), group('small', 1, 0.5)]);
+  world.advance(WAIT_MS);
 
   assert.deepEqual([launched(agent), ends(holder)], [['single'], [`large0 ${LOST}`, `large1 ${LOST}`]]);
   assert.equal(agent.takeOne('RUN_TASK_GROUP').executor.executorId, 'small');
@@ -95,10 +101,11 @@ test('a task group starts whole or not at all, beside single tasks', () => {
 
 test('a call with other operations is performed whole or not at all', () => {
   const outcomes = [2, 3].map((amount) => {
-    const { agent, holder, held } = lostRace();
+    const { world, agent, holder, held } = lostRace();
     const reserved = resources('cpus:1').map((one) => ({ ...one, role: 'team', reservation: {} }));
     const tasks = [cpus('a', held, 1), cpus('b', held, amount - 1)];
     holder.accept([held], [{ type: 'RESERVE', reserve: { resources: reserved } }, launch(...tasks)]);
+    world.advance(WAIT_MS);
     return [agent.take('APPLY_OPERATION').length, launched(agent), ends(holder)];
   });
   assert.deepEqual(outcomes, [
@@ -188,6 +195,7 @@ test("a launch on a rescinded offer takes the resources of the framework's newer
   assert.deepEqual([launched(agent), rescinded(holder)], [['first'], [newer.id]]);
 
   holder.launch(newer, cpus('second', newer, 1), cpus('third', newer, 1));
+  world.advance(WAIT_MS);
   assert.deepEqual([launched(agent), ends(holder)], [['second'], [`third ${LOST}`]]);
 });
 
@@ -208,6 +216,7 @@ test("an ACCEPT of a rescinded offer waits for another framework's exclusive off
   assert.deepEqual([launched(agent), ends(holder)], [[], []]);
 
   decline(other, other.offers());
+  world.advance(WAIT_MS);
   assert.deepEqual([launched(agent), ends(holder), rescinded(other)], [['a'], [`b ${LOST}`], []]);
 });
 
@@ -237,6 +246,9 @@ test('the filter of an ACCEPT does not hide the resources that a lost task wante
   const { world, holder, held, finish } = lostRace();
   holder.send({ type: 'REVIVE' });
   holder.accept([held], [launch(cpus('a', held, 3), cpus('b', held, 1))], 600);
+  world.advance(WAIT_MS);
+  assert.deepEqual(cpusOf(holder.offers()), [0]);
+
   finish();
   world.advance(2000);
   assert.deepEqual(cpusOf(holder.offers()), [1]);

@@ -17,6 +17,10 @@ const MAX_MATCHING_MS = 1000;
 export function reoffer(state: MasterState, agentId: AgentId, delayMs = 0): void {
   noteFreed(state, agentId);
 
+  const { accepts, changedAgents } = state.optimistic;
+  const awaited = accepts.size > 0 ? state.agents.get(agentId) : undefined;
+  if (awaited !== undefined && accepts.has(awaited)) changedAgents.add(awaited);
+
   const { reofferIntervalMs } = state.settings;
   if (reofferIntervalMs === undefined) return;
 

@@ -157,7 +157,9 @@ function canSend(
   // agent's other offers are answered, so new offers could delay it forever. Offers for stated demand are exempt,
   // because they are answered at once.
   const { accepts } = state.optimistic;
-  return receiver.isForDemand || accepts.size === 0 || !accepts.has(agent);
+  return (
+    receiver.isForDemand || accepts.size === 0 || accepts.get(agent)?.some(({ awaitsOffers }) => awaitsOffers) !== true
+  );
 }
 
 /** The gangs with at least one offer that cannot be sent. None of their offers may be sent. */

@@ -1,11 +1,12 @@
 /**
  * Handles an ACCEPT of optimistic or rescinded offers. Its tasks start as far as they fit (fit.ts). The resources that
  * they need may also be in another framework's exclusive offer, which takes precedence. In that case the ACCEPT waits
- * until the exclusive offer is answered or becomes optimistic, for `EXCLUSIVE_MS` at most.
+ * until the exclusive offer is answered or becomes optimistic, for `EXCLUSIVE_MS` at most. Within the same time, it
+ * also waits for the tasks that have taken its resources (paused-launches.ts).
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
-import type { Resources } from '../../../resources/resources.js';
+import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import type { MasterEffect } from '../events.js';
@@ -18,8 +19,9 @@ import { reoffer } from '../offers/reoffer.js';
 import { warn } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { armOptimistic } from './exclusivity.js';
-import { explainMisfits, type Fit, fitOperations, type Free } from './fit.js';
+import { explainMisfits, type Fit, fitOperations, type Free, type Misfit } from './fit.js';
 import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
+import { holdFor, isSpokenFor, releaseHeld, usedByOthers } from './paused-launches.js';
 import type { WaitingAccept } from './records.js';
 
 export type CallHandler = (
@@ -49,7 +51,15 @@ export function acceptOptimistic(
   framework.counters.offersAccepted += open.length;
   optimistic.changedAgents.add(agent);
 
-  const accept: WaitingAccept<Offer> = { call, offer, untilMs: nowMs + EXCLUSIVE_MS, laterCalls: [] };
+  const accept: WaitingAccept<Offer> = {
+    call,
+    offer,
+    untilMs: nowMs + EXCLUSIVE_MS,
+    awaitsOffers: false,
+    awaitsTasks: false,
+    held: Resources.EMPTY,
+    laterCalls: [],
+  };
   if (tryAccept(state, accept, effects)) return;
 
   optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
@@ -62,8 +72,8 @@ function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof ta
 }
 
 /**
- * Performs or rejects each ACCEPT that waits for resources of this agent. An ACCEPT keeps waiting while an exclusive
- * offer holds the resources or the quota that it needs.
+ * Performs or rejects each ACCEPT that waits for resources of this agent. An ACCEPT keeps waiting while it may still
+ * get the resources and the quota that it needs.
  */
 export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandler, effects: MasterEffect[]): void {
   const { accepts, awaitingQuota } = state.optimistic;
@@ -87,6 +97,19 @@ export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandl
 
 /** Performs or rejects an ACCEPT. Returns false if the call must wait. */
 function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: MasterEffect[]): boolean {
+  const held = releaseHeld(state, accept);
+  const hasEnded = performOrWait(state, accept, held, effects);
+  if (hasEnded && !held.isEmpty) reoffer(state, accept.offer.agentId);
+  return hasEnded;
+}
+
+/** `held` is what the call has collected so far, and has just released. */
+function performOrWait(
+  state: MasterState,
+  accept: WaitingAccept<Offer>,
+  held: Resources,
+  effects: MasterEffect[],
+): boolean {
   const { agents, frameworks, optimistic, nowMs } = state;
   const { call, offer, untilMs } = accept;
   const { framework, agent, role } = offer;
@@ -97,14 +120,27 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
     return true;
   }
 
-  const { operations = [] } = call;
-  const fit = fitOperations(state, offer, operations, freeNow(state, offer));
-  if (fit.misfits.length > 0 && nowMs < untilMs) {
-    const { misfits } = fitOperations(state, offer, operations, freeAtBest(state, offer));
-    const hopeless = new Set(misfits.map(({ position }) => position));
-    const hopeful = fit.misfits.filter(({ position }) => !hopeless.has(position));
+  // A call that has waited for tasks gives way to a plan that has come meanwhile: it gets nothing more of the agent.
+  const mayAwaitTasks = !isSpokenFor(state, agent);
+  const now = freeNow(state, offer);
+  const givesWay = accept.awaitsTasks && !mayAwaitTasks;
+  const free = givesWay ? { ...now, onAgent: intersection(now.onAgent, held) } : now;
+  const fit = fitOperations(state, offer, call.operations ?? [], free);
+
+  if (fit.misfits.length > 0 && nowMs < untilMs && !givesWay) {
+    const afterOffers = freeAtBest(state, offer);
+    const forOffers = fittingInto(state, accept, fit, afterOffers);
+    const afterTasks = (): Free => ({ ...afterOffers, onAgent: afterOffers.onAgent.plus(usedByOthers(state, offer)) });
+    const hopeful = mayAwaitTasks ? fittingInto(state, accept, fit, afterTasks()) : forOffers;
+    accept.awaitsOffers = forOffers.length > 0;
+    accept.awaitsTasks ||= hopeful.length > forOffers.length;
+
     if (hopeful.length > 0) {
       if (hopeful.some(({ excess }) => excess.size > 0)) optimistic.awaitingQuota.add(agent);
+      if (accept.awaitsTasks) {
+        const wanted = hopeful.reduce((sum, { cost, excess }) => (excess.size > 0 ? sum : sum.plus(cost)), fit.needed);
+        holdFor(state, accept, intersection(wanted, availableOn(state, agent)).nonShared());
+      }
       armOptimistic(state, untilMs, effects);
       return false;
     }
@@ -114,6 +150,13 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
   if (!isAllLost) performFit(state, accept, fit, effects);
   if (fit.misfits.length > 0) refuseMisfits(state, offer, fit, effects);
   return true;
+}
+
+/** The misfits of a call that would fit if so much were free. */
+function fittingInto(state: MasterState, { call, offer }: WaitingAccept<Offer>, fit: Fit, free: Free): Misfit[] {
+  const { misfits } = fitOperations(state, offer, call.operations ?? [], free);
+  const hopeless = new Set(misfits.map(({ position }) => position));
+  return fit.misfits.filter(({ position }) => !hopeless.has(position));
 }
 
 /** The framework's other exclusive offers of the agent. Those for stated demand are meant for other tasks. */

@@ -50,13 +50,18 @@ export function obtainable(state: MasterState, agent: Agent, framework: Framewor
   return availableOn(state, agent, returned).plus(resourcesIn(others));
 }
 
+/** What the waiting ACCEPT calls on an agent hold (paused-launches.ts). They free it again if they fail. */
+export function heldByAccepts({ optimistic }: MasterState, agent: Agent): Resources {
+  return (optimistic.accepts.get(agent) ?? []).reduce((sum, { held }) => sum.plus(held), Resources.EMPTY);
+}
+
 /**
  * The optimistic offers on an agent that can no longer be accepted, because their resources have gone to other work.
  */
 export function takenOffers(state: MasterState, agent: Agent): Offer[] {
   const left = new Map<Framework, Resources>();
   return [...agent.optimisticOffers].filter(({ framework, resources }) => {
-    const free = left.get(framework) ?? obtainable(state, agent, framework);
+    const free = left.get(framework) ?? obtainable(state, agent, framework, heldByAccepts(state, agent));
     const fits = free.contains(resources);
     left.set(framework, fits ? free.minus(resources.nonShared()) : free);
     return !fits;

@@ -2,6 +2,7 @@
 import { Heap } from '../../../base/heap.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
 import type { AmountsByRole } from '../offers/framework-offers.js';
@@ -37,6 +38,12 @@ export interface WaitingAccept<Offer> {
   /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
   readonly offer: Offer;
   readonly untilMs: number;
+  /** Whether it needs resources that are in exclusive offers. */
+  awaitsOffers: boolean;
+  /** Whether it has needed resources that tasks use (paused-launches.ts). */
+  awaitsTasks: boolean;
+  /** What it has collected while it waits for tasks. That is allocated to its framework. */
+  held: Resources;
   /** Whether the framework has stated a demand since, in which the tasks of this call no longer wait. */
   isRestated?: true;
   /** Later calls of the framework that must be handled after this ACCEPT. */

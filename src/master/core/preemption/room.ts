@@ -259,12 +259,17 @@ export function barredUntilMs({ unused }: PreemptionState, framework: Framework)
   return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;
 }
 
-/** The resources on an agent that are set aside for preemptors or waiting gangs, but have not been offered yet. */
-export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
+/** The resources on an agent that are set aside for preemptors, waiting gangs or waiting ACCEPT calls. */
+export function heldOn({ preemption, frameworks, allocator, optimistic }: MasterState, agent: Agent): Used[] {
   const inRooms = [...(preemption?.running ?? [])].flatMap(({ cause: { framework, role }, rooms }) => {
     if (frameworks.get(framework.id) !== framework) return [];
     const there = rooms.filter((room) => room.agent === agent && !room.held.isEmpty);
     return there.map(({ held }) => ({ frameworkId: framework.id, role, resources: held }));
   });
-  return [...inRooms, ...allocator.preemption.gatheredOn(agent.id)];
+  const ofAccepts = (optimistic.accepts.get(agent) ?? []).flatMap(({ offer: { framework, role }, held }) => {
+    return held.isEmpty || frameworks.get(framework.id) !== framework
+      ? []
+      : [{ frameworkId: framework.id, role, resources: held }];
+  });
+  return [...inRooms, ...ofAccepts, ...allocator.preemption.gatheredOn(agent.id)];
 }
