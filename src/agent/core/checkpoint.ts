@@ -15,7 +15,7 @@
  */
 import type { CheckpointOf, CheckpointRecord } from '../../protocol/stored/checkpoint.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
-import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
+import type { StatusUpdate, TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { Effects } from './events.js';
 import { agentIdOf, type AgentState, type Executor, type Framework, type Task } from './state.js';
 import { MAX_REMEMBERED, type UpdateStream } from './status-updates.js';
@@ -130,11 +130,17 @@ export function checkpointTask(task: Task, effects: Effects): void {
   checkpoint(effects, `${taskPath(path, task.id)}task.info`, record);
 }
 
-/** Checkpoints the newest update of a stream. */
-export function checkpointUpdate(stream: UpdateStream, effects: Effects): void {
-  const { path, pending } = stream;
+/** Checkpoints the pending updates of a task again, below its present run. */
+export function moveStream(stream: UpdateStream, { executor, id }: Task, effects: Effects): void {
+  stream.path = taskPath(executor.path, id);
+  stream.stored = 0;
+  for (const update of stream.pending) checkpointUpdate(stream, update, effects);
+}
+
+/** Checkpoints the next update of a stream. */
+export function checkpointUpdate(stream: UpdateStream, update: StatusUpdate, effects: Effects): void {
+  const { path } = stream;
   if (path === null) return;
-  const update = pending[pending.length - 1]!;
   checkpoint(effects, numbered(`${path}updates/`, stream.stored++), { type: 'UPDATE', update });
 }
 

@@ -63,6 +63,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     recovering: new Set(),
     recoveryWaits: 0,
     recoveryErrors,
+    hasAllTasks: resolved.newBootId === null && recoveryErrors === 0,
     drainConfig: null,
     exitReason: '',
     leavesCluster: false,

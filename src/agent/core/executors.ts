@@ -15,10 +15,12 @@ import type { Effects, EventOf } from './events.js';
 import { setPid } from './launch.js';
 import { markRecovered } from './recovery.js';
 import { detach, forgetLinks, removeExecutor, removeFrameworkIfIdle } from './removal.js';
+import { awaitRestart, restartInPlace } from './restart-in-place.js';
 import { addExecutorDeadline, armDeadlines, dropMessage, log, sendExited, sendKill, sendToExecutor } from './send.js';
 import { shutdownExecutor } from './shutdown.js';
 import { type AgentState, droppedState, endsWithAgent, type Executor, hasUnfinishedTasks, type Task } from './state.js';
-import { dequeue, executorUpdate, updateByAgent } from './task-status.js';
+import { markLaunched } from './task-records.js';
+import { executorUpdate, updateByAgent } from './task-status.js';
 import { taskToRun } from './task-users.js';
 
 /** An executor subscribes or resubscribes. */
@@ -120,10 +122,7 @@ export function deliver(state: AgentState, executor: Executor, effects: Effects)
 
 function markDelivered(task: Task, effects: Effects): void {
   const { executor } = task;
-  dequeue(task);
-  task.stage = 'LAUNCHED';
-  task.group = null;
-  executor.launched.set(task.id, task);
+  markLaunched(task);
   task.info = withoutData(task.info);
   checkpointTask(task, effects);
   if (executor.everSentTask) return;
@@ -143,6 +142,7 @@ export function deadlinesTimerFired(state: AgentState, effects: Effects): void {
     const { containerId, kind } = due;
     const executor = state.containers.get(containerId);
     if (executor === undefined) continue;
+    if (kind === 'RESTART') restartInPlace(state, executor, effects);
     if (kind === 'SHUTDOWN' && executor.state === 'TERMINATING') {
       log(effects, 'warn', 'killing an executor after its shutdown grace period', { containerId });
       effects.push({ type: 'DestroyExecutor', containerId });
@@ -253,6 +253,7 @@ function executorTerminated(
     for (const { id } of [...executor.launched.values(), ...executor.queued.values()]) {
       updateByAgent(state, framework, id, to, reason, message, executor.id, effects, pendingTermination?.exitCode);
     }
+    awaitRestart(state, executor, effects);
   }
   if (!executor.generated) sendExited(state, framework.id, executor.id, status, effects);
   if (endsWithAgent(state, framework) || framework.terminating || !hasUnfinishedTasks(executor)) {

@@ -30,7 +30,7 @@ export function storeAndForward(
   effects: Effects,
 ): void {
   const stream = storeUpdate(state.streams, update, task === undefined ? null : taskPath(task.executor.path, task.id));
-  checkpointUpdate(stream, effects);
+  checkpointUpdate(stream, update, effects);
   forwardNext(state, stream, effects);
 }
 

@@ -4,7 +4,7 @@ import type { KillPolicy } from '../../protocol/messages/task.js';
 import type { Effects } from './events.js';
 import { dropMessage, log, sendKill } from './send.js';
 import { type AgentState, droppedState, type Framework, type Task } from './state.js';
-import { updateByAgent } from './task-status.js';
+import { releaseEnd, updateByAgent } from './task-status.js';
 
 export function killTask(state: AgentState, message: MessageOf<'KILL_TASK'>, effects: Effects): void {
   const { frameworkId, taskId, killPolicy } = message;
@@ -28,9 +28,12 @@ export function killTask(state: AgentState, message: MessageOf<'KILL_TASK'>, eff
 
 /** Kills a known task; without a given policy by its own. */
 export function killKnown(state: AgentState, task: Task, policy: KillPolicy | undefined, effects: Effects): void {
+  if (releaseEnd(state, task, effects)) return;
+
   const { executor } = task;
   if (executor.state === 'TERMINATING' || executor.state === 'TERMINATED') {
     log(effects, 'info', 'ignoring a kill: the executor is terminating', { taskId: task.id, executorId: executor.id });
+    task.kill = { policy };
     return;
   }
   if (task.stage === 'QUEUED') {

@@ -82,14 +82,23 @@ export function launchExecutor(
   effects: Effects,
 ): Executor {
   const { config } = state;
-  const id = info.executorId;
-  const containerId = uuidText(makeUuid(state.random)) as ContainerId;
-  const directory = sandboxPath(config.workDir, agentIdOf(state), framework.id, id, containerId);
   const role = roleOf([info, ...tasks], framework.info);
   // Root stands for the default user, which on an agent without privileges is its own.
   const keepsOwnUser = !config.isRoot && (framework.info.runsJobs === true || framework.info.user === 'root');
   const usual = keepsOwnUser ? null : userOfFramework(config, framework.info, role, defaultUser, info.container);
   const user = config.switchUser ? (info.command?.user ?? usual) : null;
+  return launchRun(state, { framework, info, user, generated }, tasks, effects);
+}
+
+/** Launches a run of an executor, in a new container and sandbox. */
+export function launchRun(
+  state: AgentState,
+  { framework, info, user, generated }: Omit<ExecutorRun, 'containerId' | 'directory'>,
+  tasks: readonly TaskInfo[],
+  effects: Effects,
+): Executor {
+  const containerId = uuidText(makeUuid(state.random)) as ContainerId;
+  const directory = sandboxPath(state.config.workDir, agentIdOf(state), framework.id, info.executorId, containerId);
   const executor = addExecutor(state, { framework, info, containerId, directory, user, generated });
   if (!framework.stored) checkpointFramework(framework, effects);
   checkpointExecutor(executor, effects);

@@ -22,7 +22,7 @@ import { log } from './send.js';
 import { noteTermination, shutdownExecutor } from './shutdown.js';
 import { type AgentState, type Executor, type Framework, type Task, TIMERS } from './state.js';
 import { restoreStream } from './status-updates.js';
-import { noteStatus } from './task-status.js';
+import { noteStatus } from './task-records.js';
 import { allocatedResources } from './views.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 
@@ -82,6 +82,7 @@ function restoreTask(state: AgentState, executor: Executor, recovered: Recovered
     kill: null,
   };
   for (const { status } of updates) noteStatus(task, status);
+  if (last === 'TASK_RUNNING' && updates.at(-1)!.status.healthy !== false) task.upSinceMs = task.launchedMs;
   (ended ? executor.terminated : executor.launched).set(task.id, task);
   executor.framework.tasks.set(task.id, task);
   if (!ended && state.devices.all.length > 0) hold(state.devices, task, recovered.deviceIds ?? []);

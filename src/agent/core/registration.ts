@@ -188,6 +188,7 @@ function registration(state: AgentState): AgentCall {
     completedFrameworks: [...state.completedFrameworks.values()].map((framework) => framework.info),
     operations: [...state.operations.values()].map(({ operation }) => operation),
     ...(state.identity.isRenamed ? { isRenamed: true } : {}),
+    ...(state.hasAllTasks ? { hasAllTasks: true } : {}),
     ...(state.drainConfig === null ? {} : { drainConfig: state.drainConfig }),
   };
 }
@@ -253,6 +254,7 @@ function run(
   effects: Effects,
 ): void {
   state.phase = 'RUNNING';
+  state.hasAllTasks = true;
   checkpointAgent(state, effects);
   tokenAccepted(state, message.type === 'AGENT_REGISTERED', effects);
   state.pingTimeoutMs = message.totalPingTimeoutSeconds * 1000;

@@ -58,8 +58,8 @@ export function removeExecutor(state: AgentState, executor: Executor, effects: E
 }
 
 /**
- * Removes a framework without executors, unacknowledged updates and messages. (Mesos does not wait for updates of tasks that
- * never had an executor, and may lose them.)
+ * Removes a framework without executors, unacknowledged updates and messages. (Mesos does not wait for updates of tasks
+ * that never had an executor, and may lose them.)
  */
 export function removeFrameworkIfIdle(state: AgentState, framework: Framework, effects: Effects): void {
   if (framework.executors.size > 0 || state.frameworks.get(framework.id) !== framework) return;

@@ -24,10 +24,10 @@ import {
   droppedState,
   type Executor,
   type Framework,
-  type Task,
   type TaskGroup,
   type TaskGroupMessage,
 } from './state.js';
+import { enqueue } from './task-records.js';
 import { updateByAgent } from './task-status.js';
 
 /** A launch during validation. */
@@ -215,23 +215,4 @@ function linkVolumes({ info, directory }: Executor, tasks: readonly TaskInfo[], 
   const all = tasks.flatMap(({ resources = [] }) => resources);
   const volumes = all.filter(({ disk }) => disk?.persistence !== undefined);
   if (volumes.length > 0) effects.push({ type: 'LinkVolumes', executor: info, directory, volumes });
-}
-
-function enqueue(executor: Executor, info: TaskInfo, launchedMs: number): Task {
-  const task: Task = {
-    id: info.taskId,
-    executor,
-    info,
-    group: null,
-    stage: 'QUEUED',
-    state: 'TASK_STAGING',
-    launchedMs,
-    endedMs: null,
-    statuses: [],
-    forwarded: null,
-    kill: null,
-  };
-  executor.queued.set(task.id, task);
-  executor.framework.tasks.set(task.id, task);
-  return task;
 }

@@ -10,11 +10,13 @@ import type { AgentOperation, ReportedTask, Lineage } from '../../protocol/messa
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
+import type { RestartCounts } from '../../protocol/messages/restart-label.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
   ExecutorInfo,
   KillPolicy,
   Reason,
+  StatusUpdate,
   TaskInfo,
   TaskState,
   TaskStatus,
@@ -59,6 +61,18 @@ export interface Task {
   preemption?: string;
   /** Its devices; absent: not assigned yet, or the agent has none. */
   deviceIds?: readonly string[];
+  /** Of a service (held-ends.ts): whether this process has seen it run, and when this run was first healthy. */
+  isSeenRunning?: boolean;
+  upSinceMs?: number;
+  crash?: Crash | 'released';
+}
+
+/** The end of a service's task, while the agent holds it back. */
+export interface Crash {
+  readonly update: StatusUpdate;
+  /** Those of the next run. */
+  readonly counts: RestartCounts;
+  readonly restartMs: number;
 }
 
 /** Why an executor is terminating, if the agent knows more than the driver. */
@@ -102,6 +116,8 @@ export interface Executor {
   readonly terminated: Map<TaskId, Task>;
   /** History, bounded, oldest first. */
   readonly completed: Task[];
+  /** Its task, if that has gone on in a later run (restart-in-place.ts). */
+  restartedTask?: Task;
 }
 
 /** A message of an executor that no master has acknowledged (messages-to-framework.ts). */
@@ -156,7 +172,7 @@ export const INITIAL_COUNTERS = {
 /** A deadline for a state change of an executor, which may have ended long before. */
 export interface ExecutorDeadline {
   readonly containerId: ContainerId;
-  readonly kind: 'REGISTRATION' | 'SHUTDOWN';
+  readonly kind: 'REGISTRATION' | 'SHUTDOWN' | 'RESTART';
 }
 
 /** An operation with an unacknowledged status. */
@@ -241,6 +257,8 @@ export interface AgentState {
   recoveryWaits: number;
   /** Number of unreadable checkpoint records. */
   readonly recoveryErrors: number;
+  /** False until the registration if records of tasks may be missing, since a power failure loses the latest ones. */
+  hasAllTasks: boolean;
   /** The current drain; null if not draining. */
   drainConfig: DrainConfig | null;
   /** Whether one of the next two holds; absent: none ever did. */

@@ -26,7 +26,7 @@ export interface UpdateStream {
   readonly pending: StatusUpdate[];
   readonly acknowledged: Uint8Array[];
   /** Checkpoint key prefix; null: not checkpointed. */
-  readonly path: string | null;
+  path: string | null;
   /** Number of its updates checkpointed so far. */
   stored: number;
   /** Backoff index of the update in flight; -1 if none is. */

@@ -18,8 +18,9 @@ import {
   type TaskStatus,
   withoutEndFields,
 } from '../../protocol/messages/task.js';
+import { holdsBack } from './held-ends.js';
 import { makeUuid } from './random.js';
-import { checkpointAcknowledgement, checkpointTask, forgetTask, withoutData } from './checkpoint.js';
+import { checkpointAcknowledgement, checkpointTask, forgetTask } from './checkpoint.js';
 import type { Effects } from './events.js';
 import { forwardNext, storeAndForward } from './forwarding.js';
 import { completeTask, endDrain, removeExecutor, removeFrameworkIfIdle } from './removal.js';
@@ -35,6 +36,7 @@ import {
   type Task,
 } from './state.js';
 import { acknowledgeUpdate, checkUpdate, findStream, type UpdateCheck } from './status-updates.js';
+import { dequeue, noteStatus } from './task-records.js';
 
 /** Maximum unknown tasks per framework for which updates are accepted. */
 const MAX_UNKNOWN_TASKS = 1_000;
@@ -167,6 +169,10 @@ function handleUpdate(
       if (task.executor.state === 'RUNNING') shutdownExecutor(state, task.executor, effects);
       return;
     }
+    if (task.stage !== 'TERMINATED' && holdsBack(state, task, update, effects)) {
+      acknowledgeExecutor(update, link, effects);
+      return;
+    }
     state.counters.validStatusUpdates++;
     const wasQueued = task.stage === 'QUEUED';
     const refusal = moveTask(state, task, status);
@@ -182,6 +188,16 @@ function handleUpdate(
   }
   storeAndForward(state, update, task, effects);
   acknowledgeExecutor(update, link, effects);
+}
+
+/** Reports the end of a task, if that was held back (held-ends.ts). Returns whether it was. */
+export function releaseEnd(state: AgentState, task: Task, effects: Effects): boolean {
+  const { crash } = task;
+  if (typeof crash !== 'object') return false;
+
+  task.crash = 'released';
+  handleUpdate(state, task.executor.framework, crash.update, null, effects);
+  return true;
 }
 
 /** Lowers the limits of an executor by the resources of an ended task, as Mesos does. */
@@ -244,21 +260,6 @@ function moveTask(state: AgentState, task: Task, status: TaskStatus): string | n
   return null;
 }
 
-/** Removes a task from the executor's queue, and its group with the last task. */
-export function dequeue(task: Task): void {
-  const { executor, group } = task;
-  executor.queued.delete(task.id);
-  if (group === null) return;
-  if (!group.tasks.some((other) => other.stage === 'QUEUED' && other !== task)) executor.queuedGroups.delete(group);
-}
-
-/** Records a status: keeps the last one of each consecutive state, without data. */
-export function noteStatus(task: Task, status: TaskStatus): void {
-  const { statuses } = task;
-  if (statuses.length > 0 && statuses[statuses.length - 1]!.state === status.state) statuses.pop();
-  statuses.push(withoutData(status));
-}
-
 /** The framework acknowledged an update: sends the next one, or completes the task. */
 export function updateAcknowledged(
   state: AgentState,
@@ -275,15 +276,16 @@ export function updateAcknowledged(
     dropMessage(state, effects, 'ignoring an unexpected acknowledgement', { frameworkId, taskId });
     return;
   }
+  const framework = state.frameworks.get(frameworkId);
+  const task = framework?.tasks.get(taskId);
   if (!acknowledged.ended) {
     checkpointAcknowledgement(acknowledged.stream, uuid, effects);
     forwardNext(state, acknowledged.stream, effects);
+    if (task !== undefined) releaseEnd(state, task, effects);
     return;
   }
   forgetTask(acknowledged.stream, effects);
-  const framework = state.frameworks.get(frameworkId);
   if (framework === undefined) return;
-  const task = framework.tasks.get(taskId);
   if (task?.stage === 'TERMINATED') completeTask(state, framework, task);
   endDrain(state, effects);
   const executor = task?.executor;

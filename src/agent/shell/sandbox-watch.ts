@@ -1,5 +1,4 @@
 /** Watches the disk quota and the logs of running executors, and the number of sandboxes of services. */
-import { dirname } from 'node:path';
 import { startTimer } from '../../base/long-timer.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import type { CoreAccess } from './core-access.js';
@@ -34,10 +33,10 @@ export function watchSandboxes(
       const logs = limits.logs ?? (serviceTaskOf(executor) === undefined ? undefined : limits.serviceLogs);
       if (logs !== undefined) await rotateLogs(executor.directory, logs);
     }
-    // A command has an executor of its own, whose directory goes, too. After a failure, it expires by age.
-    for (const sandbox of findSurplus()) {
+    // If its removal fails, a sandbox expires by age.
+    for (const { sandbox, tree } of findSurplus()) {
       await folders.forget(sandbox);
-      await removeTree(dirname(dirname(sandbox))).catch(() => undefined);
+      await removeTree(tree).catch(() => undefined);
     }
     if (!hasEnded) arm();
   };

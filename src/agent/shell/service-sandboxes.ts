@@ -1,4 +1,5 @@
 /** The sandboxes of services. A crash loop makes one for each start, so only the latest of an instance are kept. */
+import { dirname } from 'node:path';
 import { RecentMap } from '../../base/recent-map.js';
 import { labelValue } from '../../protocol/messages/preemption-labels.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
@@ -7,18 +8,35 @@ import { type AgentState, allFrameworks, type Executor, type Task } from '../cor
 const KEPT_SANDBOXES = 10;
 const MAX_INSTANCES = 10_000;
 
+export interface SurplusSandbox {
+  readonly sandbox: string;
+  /** The directory to remove. */
+  readonly tree: string;
+}
+
 /** The task of an executor that runs an instance of a service. */
-export function serviceTaskOf({ framework, launched, terminated, completed }: Executor): Task | undefined {
+export function serviceTaskOf({
+  framework,
+  launched,
+  terminated,
+  completed,
+  restartedTask,
+}: Executor): Task | undefined {
   if (framework.info.runsJobs !== true) return undefined;
 
-  const [task] = [...launched.values(), ...terminated.values(), ...completed];
+  const [task = restartedTask] = [...launched.values(), ...terminated.values(), ...completed];
   return labelValue(task?.info.labels, SERVICE_LABEL) === undefined ? undefined : task;
 }
 
+/** A command has an executor of its own, whose directory goes with its last run. */
+function directoryOf({ directory, restartedTask }: Executor): SurplusSandbox {
+  return { sandbox: directory, tree: restartedTask === undefined ? dirname(dirname(directory)) : directory };
+}
+
 /** Returns a function that finds the sandboxes that have become surplus. Those from before a restart expire by age. */
-export function createSurplusFinder(state: AgentState): () => string[] {
+export function createSurplusFinder(state: AgentState): () => SurplusSandbox[] {
   const seen = new WeakSet<Executor>();
-  const kept = new RecentMap<string, string[]>(MAX_INSTANCES);
+  const kept = new RecentMap<string, SurplusSandbox[]>(MAX_INSTANCES);
 
   return () =>
     allFrameworks(state)
@@ -29,7 +47,7 @@ export function createSurplusFinder(state: AgentState): () => string[] {
         if (task === undefined) return [];
 
         const instance = `${executor.framework.id} ${task.info.name}`;
-        const directories = [...(kept.get(instance) ?? []), executor.directory];
+        const directories = [...(kept.get(instance) ?? []), directoryOf(executor)];
         kept.set(instance, directories.slice(-KEPT_SANDBOXES));
         return directories.slice(0, -KEPT_SANDBOXES);
       });

@@ -3,6 +3,7 @@ import type { TimeZones } from '../../base/cron.js';
 import { defined } from '../../base/defined.js';
 import { JOBS_FRAMEWORK_NAME, labelsOfUsers } from '../../protocol/job-identity.js';
 import { launchMsIn } from '../../protocol/launch-time.js';
+import { restartDelayMs } from '../../protocol/messages/restart-label.js';
 import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
@@ -24,7 +25,7 @@ import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverTrailers } from './ranges.js';
 import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
-import { recoverCrashLoop, restartDelayMs } from './statuses.js';
+import { recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
 
 export interface ControllerOptions {

@@ -16,7 +16,7 @@ export function causeOf(status: TaskStatus): EndCause | undefined {
   return hasFailedToStart(status) || status.state === 'TASK_ERROR' ? 'setup' : undefined;
 }
 
-/** The number of tasks that an instance has had before its present or next one. */
+/** The number of runs that an instance has had before its present or next one. */
 export function restartsOf({ ended }: Instance): number {
   return ended === null ? 0 : (ended.restarts ?? 0) + 1;
 }
@@ -39,6 +39,7 @@ export function noteEndedTask(
   instance: Instance,
   task: InstanceTask,
   status: TaskStatus,
+  restarts = restartsOf(instance),
 ): void {
   const { taskId } = status;
   const { agentId } = task;
@@ -46,7 +47,6 @@ export function noteEndedTask(
   const endedMs = endMsOf(task, status, state.nowMs);
   const cause = isRequeued(instance) ? 'requeued' : causeOf(status);
   const hostname = state.hostnames.get(agentId);
-  const restarts = restartsOf(instance);
 
   // The fields are in the order of their schema, so that the registry need not sort them.
   const ended: EndedTask =

@@ -2,13 +2,13 @@
  * Task statuses: when an instance runs, and what happens when its task has ended. The end is stored before it is
  * acknowledged, so it counts once even if the master crashes.
  */
-import { backoffMs } from '../../base/backoff.js';
 import { ownValue } from '../../base/fields.js';
 import { exitOf } from '../../protocol/messages/command-exit.js';
+import { isStable, restartCountsIn, restartDelayMs } from '../../protocol/messages/restart-label.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
-import { causeOf, noteAbandonedTask, noteEndedTask } from './ended-task.js';
+import { causeOf, noteAbandonedTask, noteEndedTask, restartsOf } from './ended-task.js';
 import { expectDraining } from './drains.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
@@ -28,10 +28,6 @@ import { continueUpdateSoon, move, retire, rollBack } from './update.js';
 import { fallbackOf } from './versions.js';
 import { noteReturn, noteSilence } from './silent-tasks.js';
 
-/** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
-const STABLE_MS = 10_000;
-const BACKOFF_MS = 1_000;
-const BACKOFF_MAX_MS = 300_000;
 /** An instance that has failed so often keeps failing: a new revision is rolled back. */
 const MAX_FAILURES = 3;
 /** Earlier failures do not count after a run of this length. */
@@ -75,6 +71,8 @@ export function handleStatus(
     acknowledgeOnceStored(state, status);
   } else if ((instance.task.trailers !== undefined || instance.task.isSplit) && splitsRange(status)) {
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
+    state.continuations.push({ type: 'acknowledge', status });
+  } else if (status.state === 'TASK_STAGING' && countRestart(state, instance, status, effects)) {
     state.continuations.push({ type: 'acknowledge', status });
   } else {
     if (outcomeOf(status) === 'unreachable') taskUnreachable(state, instance, effects);
@@ -147,6 +145,40 @@ function isAlive(
   // A drain would wait in vain for the replacement of an instance without a description.
   if (isLost(instance.job.stored.spec) && isService(instance.job.stored.spec)) stopTask(state, instance);
   else move(state, instance);
+}
+
+/**
+ * Counts what an agent has restarted without a master (agent/core/restart-in-place.ts). Returns whether the status
+ * reports such a restart. It has the total, so a resent status changes nothing.
+ */
+function countRestart(
+  state: ControllerState,
+  instance: LaunchedInstance,
+  status: TaskStatus,
+  effects: ControllerEffects,
+): boolean {
+  const counts = restartCountsIn(status.labels);
+  if (counts === null) return false;
+
+  const { job, task, phase } = instance;
+  const added = counts.restarts - restartsOf(instance);
+  if (added <= 0) return true;
+
+  noteEndedTask(state, instance, task, status, counts.restarts - 1);
+  describeTaskEnd(instance, task, status);
+  if (task.startedMs !== null && instance.ended!.endedMs - task.startedMs >= RECOVERED_MS) instance.failures = 0;
+  job.restarts = (job.restarts ?? 0) + added;
+  instance.failures += added;
+  instance.backoffs = counts.backoffs;
+  state.changedInstances.add(instance);
+
+  Object.assign(task, { startedMs: null, runningMs: null, healthyMs: null, healthError: '', isKilling: false });
+  if (phase === 'stopping') return true;
+
+  setPhase(state, instance, 'starting', task);
+  setHealthy(state, instance, false);
+  handleCrashLoop(state, instance, false, effects);
+  return true;
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
@@ -253,8 +285,7 @@ export function taskEnded(
     return;
   }
   if (end === 'failed' && restart === 'on-failure') instance.retries++;
-  const sinceMs = task.isChecked ? task.healthyMs : runningMs;
-  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, restartDelayMs(instance.backoffs));
+  const wasStable = isStable(instance.backoffs, task.isChecked ? task.healthyMs : runningMs, state.nowMs);
   const backoffs = wasStable ? 0 : instance.backoffs;
   // After a loss a stable instance starts again at once.
   startAgain(state, instance, end === 'lost' && wasStable ? 0 : backoffs + 1, effects);
@@ -293,11 +324,6 @@ export function recoverCrashLoop({ nowMs }: ControllerState, instance: Instance)
 
   const text = `instance ${index} kept failing${message === '' ? '' : `: ${message}`}`;
   job.crash = { text, atMs: Math.min(ended.endedMs, nowMs) };
-}
-
-/** The delay before the next start after so many runs that ended soon. */
-export function restartDelayMs(backoffs: number): number {
-  return backoffs === 0 ? 0 : backoffMs(backoffs - 1, BACKOFF_MS, BACKOFF_MAX_MS);
 }
 
 function startAgain(state: ControllerState, instance: Instance, backoffs: number, effects: ControllerEffects): void {

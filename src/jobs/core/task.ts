@@ -7,6 +7,7 @@ import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { siblingOf } from '../../protocol/messages/indexed-tasks.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
+import { withRestartCounts } from '../../protocol/messages/restart-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { afterPreemption, batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
@@ -147,6 +148,9 @@ export function taskOf(
 
   // The first label with a key counts, so one of the user cannot replace these.
   task.labels = [...stampLabelsOf(instance.job.stored), ...(task.labels ?? [])];
+  if (isService(spec) && spec.gang !== true) {
+    task.labels = withRestartCounts(task.labels, { restarts: restartsOf(instance), backoffs: instance.backoffs });
+  }
   if (share.ports.length > 0) task.discovery = discoveryOf(spec, share.ports);
 
   const { container } = task;
@@ -174,7 +178,7 @@ export function siblingTaskOf(instance: LaunchedInstance, { instance: other, tas
   const { env, secrets } = templateOf(spec);
   if ((env?.['METE_INDEX'] ?? secrets?.['METE_INDEX']) !== undefined) return null;
   if (restartsOf(instance) !== restartsOf(other) || numberBaseOf(instance) !== numberBaseOf(other)) return null;
-  if (wasPreempted(instance) !== wasPreempted(other)) return null;
+  if (wasPreempted(instance) !== wasPreempted(other) || instance.backoffs !== other.backoffs) return null;
 
   return siblingOf(task, instance.task.id, taskNameOf(instance), String(instance.index));
 }

@@ -161,6 +161,8 @@ export interface Agent {
    * rejecting them until all its current tasks have ended.
    */
   rejectsTasks: boolean;
+  /** Whether it came to this master with complete records, so that a task that it has not reported never reached it. */
+  readonly hasAllTasks: boolean;
   /**
    * Whether the agent can be offered: it is connected, has no disk pressure, and no operator has deactivated it. Only
    * agents/agents.ts changes this.

@@ -142,6 +142,7 @@ export const AGENT_CALLS = {
     resourceVersion,
     drainConfig: optional(drainConfig),
     isRenamed: optional(flag('Its hostname has changed since its last registration.')),
+    hasAllTasks: since(11, optional(flag('It reports every task that it has got and whose end is not acknowledged.'))),
     defaultUsers,
     advertisedIp,
     agentKey,

@@ -27,13 +27,18 @@ test('an instance of a service keeps its last ten sandboxes; other jobs keep all
   const findSurplus = createSurplusFinder(state as unknown as AgentState);
   const end = (name: string, run: number): void => {
     const info = { name, labels: name.startsWith('web') ? [{ key: SERVICE_LABEL, value: 'web' }] : [] };
-    const tasks = { launched: new Map(), terminated: new Map(), completed: [{ info }] };
-    framework.completedExecutors.push({ framework, directory: `${name}/${run}`, ...tasks });
+    // The first run was restarted in place, so the second shares its executor's directory.
+    const own = run === 0 ? { completed: [], restartedTask: { info } } : { completed: [{ info }] };
+    const tasks = { launched: new Map(), terminated: new Map(), ...own };
+    framework.completedExecutors.push({ framework, directory: `${name}.${run || 1}/runs/${run}`, ...tasks });
   };
 
   for (let run = 0; run < 12; run++) for (const name of ['web.0', 'batch.0']) end(name, run);
   end('web.1', 0);
-  assert.deepEqual(findSurplus(), ['web.0/0', 'web.0/1']);
+  assert.deepEqual(findSurplus(), [
+    { sandbox: 'web.0.1/runs/0', tree: 'web.0.1/runs/0' },
+    { sandbox: 'web.0.1/runs/1', tree: 'web.0.1' },
+  ]);
   end('web.0', 12);
-  assert.deepEqual(findSurplus(), ['web.0/2']);
+  assert.deepEqual(findSurplus(), [{ sandbox: 'web.0.2/runs/2', tree: 'web.0.2' }]);
 });

@@ -110,6 +110,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     hasDiskPressure: call.hasDiskPressure ?? false,
     isLastResort: false,
     rejectsTasks: false,
+    hasAllTasks: call.type === 'REREGISTER_AGENT' && call.hasAllTasks === true,
     registeredMs: state.nowMs,
     reregisteredMs: null,
     tasks: new AgentList(),

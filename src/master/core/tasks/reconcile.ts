@@ -88,8 +88,10 @@ function detailOfUnknown(
   if (agentId === undefined) {
     // Without an agent id, fall through to TASK_UNKNOWN.
   } else if (state.agents.has(agentId)) {
+    // A job acknowledges the end of a task only after storing it, and does not ask about that task again.
+    const hasNotBegun = framework.info.runsJobs === true && state.agents.get(agentId)!.hasAllTasks;
     const message = 'Reconciliation: Task is unknown to the agent';
-    return { ...detail, state: lossState(framework, 'TASK_GONE'), message };
+    return { ...detail, state: lossState(framework, hasNotBegun ? 'TASK_DROPPED' : 'TASK_GONE'), message };
   } else if (state.goneAgents.has(agentId)) {
     return { ...detail, state: lossState(framework, 'TASK_GONE_BY_OPERATOR'), message: 'Reconciliation: Task is gone' };
   } else if (state.unreachableAgents.has(agentId)) {
