@@ -80,6 +80,7 @@ export const SERVERS = [
   'e2e/program-results',
   'e2e/ranges',
   'e2e/reload',
+  'e2e/restarts',
   'e2e/sent-folders',
   'e2e/sent-trees',
   'e2e/services',

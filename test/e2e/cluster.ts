@@ -70,8 +70,8 @@ export interface Cluster {
   readonly master: string;
   readonly agents: AgentProcess[];
   addAgent(flags?: readonly string[], options?: SpawnOptions): Promise<AgentProcess>;
-  /** Kills the master and starts it again with the same address; `program`: that of another version. */
-  restartMaster(program?: string, meanwhile?: () => Promise<unknown>): Promise<void>;
+  /** Kills the master, by default with SIGKILL, and starts it again with the same address; `program`: another version. */
+  restartMaster(program?: string, meanwhile?: () => Promise<unknown>, signal?: NodeJS.Signals): Promise<void>;
   /** Restarts an agent with the same address and directory. */
   restart(agent: AgentProcess, flags?: readonly string[]): Promise<AgentProcess>;
   /** A request of a person to the master, or to this agent; with a body, a POST of a form or JSON. */
@@ -130,8 +130,8 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
     ground.start(['master', ...common, '--port', port, ...masterFlags], { ...site.masterOptions, program });
   let masterProcess = startMaster('0');
   const master = await addressOf(masterProcess, 'the master');
-  const restartMaster: Cluster['restartMaster'] = async (program, meanwhile) => {
-    masterProcess.child.kill('SIGKILL');
+  const restartMaster: Cluster['restartMaster'] = async (program, meanwhile, signal = 'SIGKILL') => {
+    masterProcess.child.kill(signal);
     await masterProcess.ended;
     await meanwhile?.();
     masterProcess = startMaster(master.split(':')[1]!, program);

@@ -1,5 +1,5 @@
 /** Common parts of the checks with third-party Mesos clients: installing them and running their programs. */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { FAST, type Kind, PORTABLE } from '../../e2e/cluster.js';
 import type { Ground } from '../../e2e/ground.js';
 
@@ -47,6 +47,8 @@ export interface ToolOptions {
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly limitMs: number;
+  /** Gets the process when it has been started. */
+  readonly started?: (child: ChildProcess) => void;
 }
 
 /** The time limit of downloads and builds. It only ends a hang: all clients are installed at the same time. */
@@ -60,6 +62,7 @@ export function runTool(program: string, args: readonly string[], options: ToolO
   const { cwd, env, limitMs } = options;
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
+    options.started?.(child);
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const) {
       child[name].setEncoding('utf8').on('data', (text: string) => (output[name] += text));

@@ -3,11 +3,13 @@
  * drivers. Its HTTP parser does not compile with Python 3.11 and later, so Debian's python3-http-parser is used.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ROOT } from '../../../scripts/lib/process.mjs';
-import { startCluster } from '../../e2e/cluster.js';
+import { type Cluster, startCluster } from '../../e2e/cluster.js';
 import { NOVEL, waitFor } from '../../e2e/ground.js';
 import { TestAuthority, transitionFlags } from '../../platform/tls/certs.js';
 import { type Client, type Context, type Ended, KIND, lastLines, MissingTool, runTool } from './client.js';
@@ -18,6 +20,7 @@ const EXAMPLE = join(ROOT, 'docs', 'examples', 'commands.py');
 const PROGRAMS = fileURLToPath(new URL('pymesos/', import.meta.url));
 
 const RUN_MS = 240_000;
+const PAUSE_MS = 20_000;
 
 /** Returns the path of the Python with PyMesos. */
 async function install(directory: string): Promise<string> {
@@ -89,6 +92,37 @@ async function words({ ground, directory }: Context, python: string, times: numb
   await cluster.isIdle();
 }
 
+/** Happens while a program has launched some of its tasks. */
+type Incident = (cluster: Cluster, scheduler: ChildProcess) => Promise<void>;
+
+const plannedRestart: Incident = (cluster) => cluster.restartMaster(undefined, undefined, 'SIGTERM');
+
+/** The array takes the resources of the offers that the scheduler has not answered. */
+const pauseBesideArray: Incident = async (cluster, scheduler) => {
+  scheduler.kill('SIGSTOP');
+  await cluster.request('ops', '/jobs', { name: 'sweep', command: 'sleep 3', count: 40 });
+  await sleep(PAUSE_MS);
+  scheduler.kill('SIGCONT');
+};
+
+async function wordsThrough({ ground, directory }: Context, python: string, incident: Incident): Promise<void> {
+  const masterFlags = ['--work-dir', mkdtempSync(join(directory, 'master-'))];
+  const cluster = await startCluster(ground, KIND, { agents: 1, resources: 'cpus:4.1;mem:2048', masterFlags });
+  const hasTasks = async (): Promise<boolean> =>
+    (await cluster.state()).frameworks.some(({ tasks }) => tasks.length > 0);
+
+  let happened = Promise.resolve();
+  const started = (scheduler: ChildProcess): void => {
+    happened = waitFor('a task', hasTasks).then(() => incident(cluster, scheduler));
+  };
+  const args = [join(PROGRAMS, 'words', 'my_wordcount.py'), cluster.master];
+  const running = runTool(python, args, { limitMs: RUN_MS, env: { TEXT: NOVEL }, started });
+  const [ended] = await Promise.all([running, happened]);
+
+  assert.match(ended.stdout, /all tasks are finished, exit!/, lastLines(ended));
+  assert.deepEqual(countsIn(ended), countWords(readFileSync(NOVEL, 'utf8'), 1));
+}
+
 async function operators(context: Context, python: string): Promise<void> {
   const { ground, directory } = context;
   const log = (name: string): string[] => ['--log-file', join(directory, name)];
@@ -124,6 +158,13 @@ export const PYMESOS: Client = {
       check({ program: 'π of a student', what: '[G1] 20 tasks, each idle for 30 s before it ends' }, () =>
         pi(context, python),
       ),
+      (async () => {
+        const program = 'word count through incidents';
+        const through = (what: string, incident: Incident): Promise<void> =>
+          check({ program, what }, () => wordsThrough(context, python, incident));
+        await through('a planned restart of the master', plannedRestart);
+        await through('a pause of 20 s beside an array', pauseBesideArray);
+      })(),
       (async () => {
         await operators(context, python);
         await check({ program: 'calls of Marathon', what: 'an app keeps its persistent volume after a failure' }, () =>
