@@ -10,12 +10,20 @@ import type { Resources } from '../../resources/resources.js';
 
 export const SHARED_VALUES = 1024;
 
+/**
+ * Values with many lots compete for a few slots. Each change of an agent with many reservations makes another such
+ * value, and the table would keep a thousand of them alive.
+ */
+const MANY_LOTS = 32;
+const LARGE_VALUES = 16;
+
 export class SharedValues {
   private readonly known = new Array<Resources | undefined>(SHARED_VALUES);
 
   /** Returns an identical value from the table if there is one. Otherwise stores and returns the given value. */
   of(resources: Resources): Resources {
-    const slot = resources.hash & (SHARED_VALUES - 1);
+    const slots = resources.lots.length > MANY_LOTS ? LARGE_VALUES : SHARED_VALUES;
+    const slot = resources.hash & (slots - 1);
     const known = this.known[slot];
     if (known !== undefined && isSame(known, resources)) return known;
 

@@ -1,5 +1,7 @@
 /** Launches and ends reuse the ledger's memory, leak nothing, and never rebuild the engine. */
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SharedValues } from '../../../src/allocator/agents/shared-values.js';
 import type { AllocationEngine, EngineFactory } from '../../../src/allocator/engine/engine.js';
 import { Op } from '../../../src/allocator/engine/opcodes.js';
 import { uniform } from '../../../src/base/mix32.js';
@@ -95,4 +97,15 @@ onEngines('agents that leave in use free their holdings and filters', (factory) 
   for (const id of allocator.list().agents) allocator.removeAgent(id);
   allocator.allocate(allocator.clockMs);
   assert.equal(churn.memory().values, 0);
+});
+
+test('few of the values that an agent with many reservations has had stay alive', () => {
+  const shared = new SharedValues();
+  const base = Array.from({ length: 40 }, (_, i) => `cpus(role${i}):1`).join(';');
+  const versions = Array.from({ length: 200 }, (_, i) => `${base};mem:${1 + i}`);
+  const values = versions.map((text) => shared.of(res(text)));
+
+  const kept = versions.filter((text, i) => shared.of(res(text)) === values[i]);
+  assert.ok(kept.length <= 16, `${kept.length} values are kept`);
+  assert.equal(shared.of(res(base)), shared.of(res(base)));
 });
