@@ -1,7 +1,7 @@
 /** Checks and reads tasks that are given as columns. */
 import { invalid } from '../../base/errors.js';
 import { describeBare } from '../../resources/descriptor.js';
-import { makeLot } from '../../resources/lot.js';
+import { compareLots, makeLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 import { NO_ITEMS } from '../../resources/sets.js';
 import type { EndedTasks, LaunchedTasks, TaskColumns } from '../model.js';
@@ -34,7 +34,12 @@ export function taskAt({ resources, ports }: TaskColumns, task: number): Resourc
 /** Adds one unreserved port, unless it is -1. */
 export function withPort(resources: Resources, port: number): Resources {
   if (port === NO_PORT) return resources;
-  return resources.plus(Resources.ofNormal([makeLot(PORTS, 0, [port, port], NO_ITEMS, 1)]));
+
+  // The usual names sort before `ports`, so the lists need no merge.
+  const { lots } = resources;
+  const lot = makeLot(PORTS, 0, [port, port], NO_ITEMS, 1);
+  const isLast = lots.length > 0 && compareLots(lots[lots.length - 1]!, lot) < 0;
+  return isLast ? Resources.ofNormal([...lots, lot]) : resources.plus(Resources.ofNormal([lot]));
 }
 
 export function checkPort(field: string, port: unknown): void {

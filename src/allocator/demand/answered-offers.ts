@@ -200,7 +200,7 @@ function isOfOneSize(offered: OfferedTasks<RequestRecord>, { planned }: OfferPar
 function countRest(state: AllocatorState, client: Client, offer: CountedOffer, rest: Resources): void {
   const offered = client.offered!;
   const request = offered.demand[positiveIn(offer.tasks)[0] ?? 0]!;
-  const launches = roomIn(offer.value.resources, request) - roomIn(rest, request);
+  const launches = roomIn(offer.resources, request) - roomIn(rest, request);
   let unused = offer.tasks.reduce((sum, count) => sum + count, -launches);
   const returned = offer.tasks.map((count) => {
     const tasks = Math.max(0, Math.min(count, unused));
@@ -209,7 +209,7 @@ function countRest(state: AllocatorState, client: Client, offer: CountedOffer, r
   });
 
   // The offer stays, because more of it may come back.
-  offer.value = { resources: offer.value.resources.minus(rest) };
+  offer.resources = offer.resources.minus(rest);
   offer.tasks = offer.tasks.map((count, index) => count - returned[index]!);
   offered.isReported = false;
   if (changeWanted(state, client, returned)) noteDeclined(state, client);
@@ -229,7 +229,7 @@ export function checkCountable(state: AllocatorState, returned: ReturnedOffer): 
   const agent = state.agents.get(agentId);
   if (offers.length === 0 || agent === undefined || findWhole(client, agentId, returned) !== undefined) return;
 
-  const offered = offers.reduce((sum, { value }) => sum.plus(value.resources), Resources.EMPTY);
+  const offered = offers.reduce((sum, offer) => sum.plus(offer.resources), Resources.EMPTY);
   const isPart = offered.contains(resources) && !offered.equals(resources) && holds(agent, client, resources);
   // Offers from before the demand are not recorded, and such an offer may be coming back whole.
   const mayBeOlder = !resources.isEmpty && holds(agent, client, offered.plus(resources));
@@ -252,16 +252,16 @@ function mayBelong({ demand }: Client, { planned }: OfferPart, offer: CountedOff
 function findWhole(client: Client, agentId: string, part: OfferPart): CountedOffer | undefined {
   return client.offered
     ?.on(agentId)
-    .findLast((offer) => mayBelong(client, part, offer) && offer.value.resources.equals(part.resources));
+    .findLast((offer) => mayBelong(client, part, offer) && offer.resources.equals(part.resources));
 }
 
 /** The smallest offer that contains the part, so that the larger ones remain for their own rests. */
 function findContaining(client: Client, agentId: string, part: OfferPart): CountedOffer | undefined {
   let found: CountedOffer | undefined;
   for (const offer of client.offered!.on(agentId)) {
-    const { resources } = offer.value;
+    const { resources } = offer;
     if (!mayBelong(client, part, offer) || !resources.contains(part.resources)) continue;
-    if (found?.value.resources.contains(resources) !== false) found = offer;
+    if (found?.resources.contains(resources) !== false) found = offer;
   }
   return found;
 }

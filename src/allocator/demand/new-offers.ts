@@ -25,7 +25,7 @@ export function noteOfferFor(
   count: number,
 ): void {
   const tasks = client.demand!.map((one) => (one === request ? count : 0));
-  offeredTasksOf(state, client).add(agentId, { resources }, tasks, planned?.serial);
+  offeredTasksOf(state, client).add(agentId, resources, tasks, planned?.serial);
 }
 
 /** As `noteOfferFor`, for tasks that still count as wanted. */

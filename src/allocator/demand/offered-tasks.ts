@@ -5,9 +5,6 @@
 import { Resources } from '../../resources/resources.js';
 import { type SizedRequest, TaskSizes } from './task-sizes.js';
 
-/** The resources of an offer. Those of a run are unpacked only when they are read. */
-type Value = { readonly resources: Resources };
-
 export interface CountedOffer {
   /** The position among the offers of this demand. */
   readonly serial: number;
@@ -15,7 +12,7 @@ export interface CountedOffer {
   /** The serial number of the request, if the scheduler has made the offer. */
   readonly planned: number | undefined;
   /** The part of the offer that has not come back. */
-  value: Value;
+  resources: Resources;
   /** The tasks that it counts for, by request. */
   tasks: number[];
 }
@@ -64,8 +61,8 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     this.spare = demand.map(() => 0);
   }
 
-  add(agentId: string, value: Value, tasks: number[], planned?: number): void {
-    const offer = { serial: this.nextSerial++, agentId, planned, value, tasks };
+  add(agentId: string, resources: Resources, tasks: number[], planned?: number): void {
+    const offer = { serial: this.nextSerial++, agentId, planned, resources, tasks };
 
     // The first `push` would allocate room for 17 offers, and most demands get one.
     if (this.recent.length === 0) this.recent = [offer];
@@ -127,8 +124,8 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
 
     let room = this.agents.get(agentId)?.total ?? Resources.EMPTY;
     const kept = [...offers].reverse().filter((offer) => {
-      const fits = room.contains(offer.value.resources);
-      if (fits) room = room.minus(offer.value.resources);
+      const fits = room.contains(offer.resources);
+      if (fits) room = room.minus(offer.resources);
       return fits;
     });
     this.byAgent!.set(agentId, kept.reverse());

@@ -45,6 +45,6 @@ export function noteUnanswered(
 ): void {
   cuts.forEach((tasks, at) => {
     const { agentId, resources, planned } = offers[at]!;
-    offeredTasksOf(state, client).add(agentId, { resources }, tasks, planned?.serial);
+    offeredTasksOf(state, client).add(agentId, resources, tasks, planned?.serial);
   });
 }

@@ -1,4 +1,5 @@
 /** Turns the grants of a cycle into rows of offers; the engine has booked them already. */
+import type { Resources } from '../../resources/resources.js';
 import { countOffered, sendDemand, setDeclined } from '../demand/demand.js';
 import { keepPiece, refreshGang } from '../demand/gangs.js';
 import { offeredTasksOf } from '../demand/new-offers.js';
@@ -8,19 +9,19 @@ import type { Client } from '../model.js';
 import { valueEnd } from '../program/value-codec.js';
 import type { AllocatorState } from '../state.js';
 import type { OfferColumns } from './offer-rows.js';
-import { OfferedValue } from './offered-values.js';
+import { OfferedValues } from './offered-values.js';
 
-/** For each agent with several offers, the rows after its first one. */
-type RowsByAgent = Map<number, number[]>;
+/** Chains the rows of each agent with several offers, from its first one on. */
+type NextRows = Map<number, number>;
 
 export function takeGrants(state: AllocatorState, count: number, offers: OfferColumns): void {
   if (count === 0) return;
 
   const { agents, clients, ledger, scheduler } = state;
   const { grants, amounts } = state.program.engine;
-  const values = OfferedValue.ofCycle(ledger, state.run, count);
+  const values = OfferedValues.ofCycle(ledger, state.run, count);
   const mayReachGang = new Set<Client>();
-  const laterRows: RowsByAgent = new Map();
+  const nextRows: NextRows = new Map();
   const decliners: Client[] = [];
   const firstRow = offers.count;
   offers.reserve(count);
@@ -28,7 +29,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
   for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
     const client = clients.records[grants[at + GrantField.CLIENT]!]!;
     const index = grants[at + GrantField.AGENT]!;
-    const value = values[grants[at + GrantField.VALUE]!]!;
+    const value = grants[at + GrantField.VALUE]!;
 
     // This flag is usually in the CPU cache, and `firstOffer` is not.
     const mayHaveRow = ledger.isUnchangedSinceGrant(index);
@@ -44,7 +45,7 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
         keepPiece(
           client.gang,
           agents.ids[index]!,
-          value.resources,
+          values.resources(value),
           tasks.reduce((sum, one) => sum + one),
         );
         continue;
@@ -56,13 +57,15 @@ export function takeGrants(state: AllocatorState, count: number, offers: OfferCo
       }
     }
 
-    let merged: OfferedValue | null = null;
-    if (mayHaveRow && hasRowSince(firstRow, index, agents.firstOffer[index]!, offers)) {
-      merged = mergeOffer(state, index, client, value, offers, laterRows);
-    } else {
-      agents.firstOffer[index] = offers.add(index, client, value);
-    }
-    if (tasks !== null) noteCut(state, client, agents.ids[index]!, merged ?? value, tasks, merged !== null);
+    // The grants of an agent to the same client in one cycle merge into one offer.
+    const isFirst = !mayHaveRow || !hasRowSince(firstRow, index, agents.firstOffer[index]!, offers);
+    const own = isFirst ? -1 : rowOf(client, agents.firstOffer[index]!, offers, nextRows);
+    const row = own >= 0 ? own : offers.add(index, client, values, value);
+    if (own >= 0) offers.enlarge(row, values.resources(value));
+    else if (isFirst) agents.firstOffer[index] = row;
+    else linkRow(row, agents.firstOffer[index]!, nextRows);
+
+    if (tasks !== null) noteCut(state, client, agents.ids[index]!, offers.resources(row), tasks, own >= 0);
   }
 
   offers.nameAgents(firstRow, agents.ids);
@@ -84,41 +87,34 @@ function hasRowSince(firstRow: number, agent: number, row: number, offers: Offer
   return row >= firstRow && row < offers.count && offers.agents[row] === agent;
 }
 
-/** Records the tasks for which a grant was cut. `isMerged`: `value` includes the client's last offer on the agent. */
+/** Records the tasks for which a grant was cut. `isMerged`: `resources` include the client's last offer on the agent. */
 function noteCut(
   state: AllocatorState,
   client: Client,
   agentId: string,
-  value: OfferedValue,
+  resources: Resources,
   tasks: number[],
   isMerged: boolean,
 ): void {
   const offered = offeredTasksOf(state, client);
-  if (!isMerged) return offered.add(agentId, value, tasks);
+  if (!isMerged) return offered.add(agentId, resources, tasks);
 
   const offer = offered.on(agentId).at(-1)!;
-  offer.value = value;
+  offer.resources = resources;
   tasks.forEach((count, index) => (offer.tasks[index]! += count));
 }
 
-/**
- * Adds a further grant of an agent. Its grants to the same client in one cycle merge into one offer. Returns the value
- * of that offer, or null if the grant is a new offer.
- */
-function mergeOffer(
-  { agents: { firstOffer } }: AllocatorState,
-  index: number,
-  client: Client,
-  value: OfferedValue,
-  offers: OfferColumns,
-  laterRows: RowsByAgent,
-): OfferedValue | null {
-  const later = laterRows.get(index) ?? [];
-  const own = [firstOffer[index]!, ...later].find((row) => offers.clients[row] === client);
-  if (own !== undefined) return (offers.values[own] = OfferedValue.of(offers.resources(own).plus(value.resources)));
+/** The client's row among those of an agent, or -1. */
+function rowOf(client: Client, first: number, offers: OfferColumns, nextRows: NextRows): number {
+  let row = first;
+  while (row >= 0 && offers.clients[row] !== client) row = nextRows.get(row) ?? -1;
+  return row;
+}
 
-  laterRows.set(index, [...later, offers.add(index, client, value)]);
-  return null;
+function linkRow(row: number, first: number, nextRows: NextRows): void {
+  const second = nextRows.get(first);
+  if (second !== undefined) nextRows.set(row, second);
+  nextRows.set(first, row);
 }
 
 function describeMaintenance({ agents }: AllocatorState, offers: OfferColumns, firstRow: number): void {

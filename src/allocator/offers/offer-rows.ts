@@ -5,7 +5,7 @@ import type { AgentColumns } from '../agents/agent-columns.js';
 import { checkResources } from '../checks/basic-checks.js';
 import { checkPort, withPort } from '../checks/task-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
-import { OfferedValue } from './offered-values.js';
+import { OfferedValues } from './offered-values.js';
 import type { RowMarks } from './row-marks.js';
 
 /** Row numbers; null: all rows of a table. */
@@ -32,7 +32,9 @@ export class OfferColumns implements OfferRows {
   /** The numbers of `clients`, or -1. Reading them from the client objects would miss the CPU cache. */
   clientNumbers = new Array<number>(0);
   agentIds = new Array<string>(0);
-  values = new Array<OfferedValue>(0);
+  /** For each row, the values of its cycle, and the number of its own among them. */
+  values = new Array<OfferedValues>(0);
+  valueNumbers = new Array<number>(0);
   /** The rows that the allocator which made this table has taken back. */
   marks: RowMarks | null = null;
   /** The offers that have fields for which there is no column, by row. */
@@ -66,17 +68,25 @@ export class OfferColumns implements OfferRows {
     this.clients = new Array<Client | null>(more);
     this.clientNumbers = new Array<number>(more);
     this.agentIds = new Array<string>(more);
-    this.values = new Array<OfferedValue>(more);
+    this.values = new Array<OfferedValues>(more);
+    this.valueNumbers = new Array<number>(more);
   }
 
   /** Adds a row and returns its number. REQUIRES: the caller then sets the agent's id, usually with `nameAgents`. */
-  add(agent: number, client: Client | null, value: OfferedValue): number {
+  add(agent: number, client: Client | null, values: OfferedValues, number: number): number {
     const row = this.count++;
     this.agents[row] = agent;
     this.clients[row] = client;
     this.clientNumbers[row] = client?.index ?? -1;
-    this.values[row] = value;
+    this.values[row] = values;
+    this.valueNumbers[row] = number;
     return row;
+  }
+
+  /** Adds resources to the offer of a row. */
+  enlarge(row: number, resources: Resources): void {
+    this.values[row] = OfferedValues.of(this.resources(row).plus(resources));
+    this.valueNumbers[row] = 0;
   }
 
   /**
@@ -90,7 +100,7 @@ export class OfferColumns implements OfferRows {
 
   addAll(offers: readonly AllocatorOffer[]): void {
     for (const offer of offers) {
-      const row = this.add(-1, null, OfferedValue.of(offer.resources));
+      const row = this.add(-1, null, OfferedValues.of(offer.resources), 0);
       this.agentIds[row] = offer.agentId;
       this.describe(row, offer);
     }
@@ -114,13 +124,13 @@ export class OfferColumns implements OfferRows {
   }
 
   resources(row: number): Resources {
-    return this.values[checkRow('row', row, this.count)]!.resources;
+    return this.values[checkRow('row', row, this.count)]!.resources(this.valueNumbers[row]!);
   }
 
   contains(row: number, resources: Resources, port = -1): boolean {
     checkResources('resources', resources);
     checkPort('port', port);
-    return this.values[checkRow('row', row, this.count)]!.contains(withPort(resources, port));
+    return this.values[checkRow('row', row, this.count)]!.contains(this.valueNumbers[row]!, withPort(resources, port));
   }
 
   gang(row: number): number | undefined {
@@ -143,7 +153,7 @@ export class OfferColumns implements OfferRows {
   private plainOffer(row: number): AllocatorOffer {
     const { framework, role } = this.clients[row]!;
     const agentId = this.agentIds[row]!;
-    const { resources } = this.values[row]!;
+    const resources = this.values[row]!.resources(this.valueNumbers[row]!);
     return { frameworkId: framework.id, role: role.name, agentId, resources, unavailability: null };
   }
 

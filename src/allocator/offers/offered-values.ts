@@ -1,4 +1,4 @@
-/** The resources of offers. Those of a large run stay packed until a caller asks for them. */
+/** The resources of offers, by number. Those of a large run stay packed until a caller asks for them. */
 import type { Resources } from '../../resources/resources.js';
 import { SHARED_VALUES } from '../agents/shared-values.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
@@ -12,58 +12,60 @@ const FEW_VALUES = 8;
 interface ValuesCycle {
   /** An immutable copy of the packed values; null if they were unpacked immediately. */
   readonly numbers: Float64Array | null;
+  /** The position of each value in `numbers`. */
+  readonly offsets: readonly number[];
   readonly codec: ValueCodec;
   /** The number of the cycle. Until the next cycle, the engine still has the same values. */
   readonly run: number;
-  readonly valueCount: number;
 }
 
-/** The resources of one offer, or of several equal ones. */
-export class OfferedValue {
+/** Equal offers of a cycle have one value. No object exists for a value until it is unpacked. */
+export class OfferedValues {
   private constructor(
-    private unpacked: Resources | null,
+    private readonly unpacked: (Resources | undefined)[],
     /** Null for a value that the engine has not made. */
     readonly cycle: ValuesCycle | null,
-    readonly offset: number,
-    /** The value's number in its cycle (`GrantField.VALUE`). */
-    readonly number: number,
   ) {}
 
-  static of(resources: Resources): OfferedValue {
-    return new OfferedValue(resources, null, 0, 0);
+  /** One value, with the number 0. */
+  static of(resources: Resources): OfferedValues {
+    return new OfferedValues([resources], null);
   }
 
   /** The values of the engine's last cycle, which made `count` grants, by `GrantField.VALUE`. */
-  static ofCycle({ codec, program }: EngineLedger, run: number, count: number): OfferedValue[] {
+  static ofCycle({ codec, program }: EngineLedger, run: number, count: number): OfferedValues {
     const { grants, amounts } = program.engine;
     const offsets = offsetsOf(grants, count);
-    const isFew = offsets.length <= FEW_VALUES;
-    const numbers = isFew ? null : amounts.slice(0, valueEnd(amounts, offsets.at(-1)!));
-    const cycle = { numbers, codec, run, valueCount: offsets.length };
-    return offsets.map(
-      (offset, number) => new OfferedValue(isFew ? codec.unpack(amounts, offset) : null, cycle, offset, number),
+    if (offsets.length <= FEW_VALUES) {
+      const unpacked = offsets.map((offset) => codec.unpack(amounts, offset));
+      return new OfferedValues(unpacked, { numbers: null, offsets, codec, run });
+    }
+
+    const numbers = amounts.slice(0, valueEnd(amounts, offsets.at(-1)!));
+    return new OfferedValues(new Array<Resources | undefined>(offsets.length), { numbers, offsets, codec, run });
+  }
+
+  resources(number: number): Resources {
+    return (this.unpacked[number] ??= this.unpack(number));
+  }
+
+  /** Whether the argument is the same object that `resources` has returned. */
+  is(number: number, resources: Resources): boolean {
+    return this.unpacked[number] === resources;
+  }
+
+  contains(number: number, resources: Resources): boolean {
+    const { cycle } = this;
+    return (
+      this.unpacked[number]?.contains(resources) ??
+      cycle!.codec.contains(cycle!.numbers!, cycle!.offsets[number]!, resources)
     );
   }
 
-  get resources(): Resources {
-    return (this.unpacked ??= this.unpack());
-  }
-
-  private unpack(): Resources {
-    const { codec, numbers, valueCount } = this.cycle!;
-    return valueCount > SHARED_VALUES
-      ? codec.unpackOneOfMany(numbers!, this.offset)
-      : codec.unpack(numbers!, this.offset);
-  }
-
-  /** Whether the argument is the same object that the getter `resources` has returned. */
-  is(resources: Resources): boolean {
-    return this.unpacked === resources;
-  }
-
-  contains(resources: Resources): boolean {
-    const { cycle, unpacked } = this;
-    return unpacked?.contains(resources) ?? cycle!.codec.contains(cycle!.numbers!, this.offset, resources);
+  private unpack(number: number): Resources {
+    const { codec, numbers, offsets } = this.cycle!;
+    const offset = offsets[number]!;
+    return offsets.length > SHARED_VALUES ? codec.unpackOneOfMany(numbers!, offset) : codec.unpack(numbers!, offset);
   }
 }
 

@@ -38,7 +38,8 @@ export class OpenRows {
     if (row < 0 || !this.isOpen(row)) return -1;
     if (!state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role)) return -1;
 
-    return resources instanceof Resources && offers.values[row]!.contains(resources) && !resources.isEmpty ? row : -1;
+    const isPart = resources instanceof Resources && offers.values[row]!.contains(offers.valueNumbers[row]!, resources);
+    return isPart && !resources.isEmpty ? row : -1;
   }
 
   /** Whether all these rows are open. REQUIRES: they are rows of `offers`. */

@@ -137,7 +137,7 @@ export function isUsual({ state }: Returns, offers: OfferColumns, row: number): 
 export function addRow(returns: Returns, offers: OfferColumns, row: number): boolean {
   if (!isUsual(returns, offers, row)) return returns.add(row, offers.offer(row), true);
 
-  const value = returns.stageOffered(offers.values[row]!);
+  const value = returns.stageOffered(offers, row);
   if (value >= 0) returns.addStaged(row, offers.clientNumbers[row]!, offers.agents[row]!, value, true);
   return value >= 0;
 }

@@ -18,9 +18,8 @@ import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
 import { filterDeadlineMs } from './allocated-resources.js';
-import type { Rows } from './offer-rows.js';
+import type { OfferColumns, Rows } from './offer-rows.js';
 import { OpenRows } from './open-rows.js';
-import type { OfferedValue } from './offered-values.js';
 import { ReturnedRows } from './returned-rows.js';
 
 /** Why a batch was refused. */
@@ -100,14 +99,15 @@ export class Returns {
    * REQUIRES: they are distinct, and `openRows.hasAll` is true for them.
    */
   releaseOpen(rows: Rows, filters: Filters | null): void {
-    const { agents, clientNumbers, values, count } = this.openRows.offers;
+    const { offers } = this.openRows;
+    const { agents, clientNumbers, count } = offers;
     const end = rows?.length ?? count;
 
     for (let start = 0; start < end; start += PART_SIZE) {
       this.begin(filters);
       for (let at = start; at < end && at < start + PART_SIZE; at++) {
         const row = rows === null ? at : rows[at]!;
-        this.addStaged(row, clientNumbers[row]!, agents[row]!, this.stageOffered(values[row]!), true);
+        this.addStaged(row, clientNumbers[row]!, agents[row]!, this.stageOffered(offers, row), true);
       }
       this.finish();
     }
@@ -153,8 +153,11 @@ export class Returns {
 
   /** Adds all of an open row, or a part of it. */
   addOpen(position: number, row: number, resources: Resources): void {
-    const { agents, clientNumbers, values } = this.openRows.offers;
-    const value = values[row]!.is(resources) ? this.stageOffered(values[row]!) : this.stage(resources);
+    const { offers } = this.openRows;
+    const { agents, clientNumbers, values, valueNumbers } = offers;
+    const value = values[row]!.is(valueNumbers[row]!, resources)
+      ? this.stageOffered(offers, row)
+      : this.stage(resources);
     this.addStaged(position, clientNumbers[row]!, agents[row]!, value, true);
   }
 
@@ -187,14 +190,15 @@ export class Returns {
   }
 
   /** As `stage` for the value of an offer, which need not be unpacked. REQUIRES: this allocator has offered it. */
-  stageOffered(value: OfferedValue): number {
+  stageOffered(offers: OfferColumns, row: number): number {
     const { ledger, program, run } = this.state;
-    const { cycle } = value;
-    if (cycle?.codec !== ledger.codec) return this.stage(value.resources);
+    const { cycle } = offers.values[row]!;
+    if (cycle?.codec !== ledger.codec) return this.stage(offers.resources(row));
 
-    if (cycle.run === run) program.stageGranted(value.number);
-    else if (cycle.numbers !== null) program.stageValue(cycle.numbers, value.offset);
-    else return this.stage(value.resources);
+    const number = offers.valueNumbers[row]!;
+    if (cycle.run === run) program.stageGranted(number);
+    else if (cycle.numbers !== null) program.stageValue(cycle.numbers, cycle.offsets[number]!);
+    else return this.stage(offers.resources(row));
 
     this.lastValue = null;
     return this.valueCount++;

@@ -12,7 +12,7 @@ import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import { addGoverned, forkFor, type QuotaLoad, quotaLoadOf, requestEncoder } from '../explain/framework-fork.js';
 import { attributeValue } from '../filters/exclusion-masks.js';
 import type { Client, Offer, RequestRecord } from '../model.js';
-import { OfferedValue } from '../offers/offered-values.js';
+import { OfferedValues } from '../offers/offered-values.js';
 import { isOfferable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 
@@ -85,10 +85,10 @@ function offersOnFork(
     program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)]);
     const count = program.cycle(1, true);
     const { grants } = program.engine;
-    const values = OfferedValue.ofCycle(ledger, 1, count);
+    const values = OfferedValues.ofCycle(ledger, 1, count);
     for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
       const agent = agents[grants[at + GrantField.AGENT]!]!;
-      const part = values[grants[at + GrantField.VALUE]!]!.resources;
+      const part = values.resources(grants[at + GrantField.VALUE]!);
       granted.set(agent, granted.get(agent)?.plus(part) ?? part);
     }
   } finally {

@@ -11,7 +11,7 @@ export function takeOffered(offered: OfferedTasks<RequestRecord>): OfferedSnapsh
   const { launched, surplus, doubts, spare, isReported } = offered;
   const offers = offered.all().map((offer) => ({
     agentId: offer.agentId,
-    resources: offer.value.resources.toJSON(),
+    resources: offer.resources.toJSON(),
     tasks: [...offer.tasks],
     planned: offer.planned ?? null,
   }));
@@ -37,6 +37,6 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
   offered.isReported = from.isReported;
 
   for (const { agentId, resources, tasks, planned } of from.offers) {
-    offered.add(agentId, { resources: parseResourcesJson(resources) }, [...tasks], planned ?? undefined);
+    offered.add(agentId, parseResourcesJson(resources), [...tasks], planned ?? undefined);
   }
 }
