@@ -84,7 +84,7 @@ export function latestTasks(tasks: readonly TaskJson[]): TaskJson[] {
   return [...new Map(tasks.map((task) => [indexOf(task), task])).values()].sort((a, b) => indexOf(a) - indexOf(b));
 }
 
-function shellWord(word: string): string {
+export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuote(word);
 }
 

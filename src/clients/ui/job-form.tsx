@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { shellWord } from '../columns/jobs.js';
 import { Field } from './confirm.jsx';
 
 const TEXT_FIELDS = ['role', 'command', 'image', 'schedule', 'timezone'] as const;
@@ -12,9 +13,15 @@ type FieldName = (typeof TEXT_FIELDS)[number] | (typeof RESOURCES)[number] | 'co
 /** What the fields show. */
 export type JobTexts = Readonly<Partial<Record<FieldName, string>>>;
 
+/** Whether the job runs a script or a module, whose arguments `args` then are. */
+function hasOwnProgram({ script, module }: JobSpec): boolean {
+  return (script ?? module) !== undefined;
+}
+
 /** `count`: the present number of instances, which the description lacks after `mete scale`. */
 export function textsOf(spec: JobSpec, count: number): JobTexts {
-  const { role, command, image, schedule, timezone, ports = [], resources = {} } = spec;
+  const { role, args, image, schedule, timezone, ports = [], resources = {} } = spec;
+  const command = spec.command ?? args?.map(shellWord).join(' ');
   const amounts = { cpus: String(resources['cpus'] ?? ''), mem: String(resources['mem'] ?? '') };
   const texts = Object.entries({ role, command, image, schedule, timezone }).map(
     ([name, text = '']) => [name, text] as const,
@@ -32,6 +39,8 @@ export function withEntered(spec: JobSpec, shown: JobTexts, fields: FormData): J
     if (text !== null && text !== (shown[name] ?? '').replace(/\r\n?/g, '\n')) apply(text.trim());
   };
   for (const name of TEXT_FIELDS) ifChanged(name, (text) => (changed[name] = text || undefined));
+  // The command line has shown the arguments, and now replaces them.
+  ifChanged('command', () => delete changed['args']);
   ifChanged('count', (text) => (changed['count'] = Number(text)));
   ifChanged('ports', (text) => (changed['ports'] = text.match(/[^\s,]+/g) ?? undefined));
   for (const kind of RESOURCES) {
@@ -95,11 +104,11 @@ interface WorkProps {
 
 /** What a job runs, and with which resources. */
 function WorkFields({ spec, texts }: WorkProps): JSX.Element {
-  const hasOtherProgram = spec.command === undefined && (spec.script ?? spec.module ?? spec.args) !== undefined;
   return (
     <>
       <Field label="Role (optional)" name="role" placeholder="*" defaultValue={texts.role ?? ''} />
-      {hasOtherProgram ? null : <CommandField value={texts.command ?? ''} />}
+      {hasOwnProgram(spec) ? null : <CommandField value={texts.command ?? ''} />}
+      {hasOwnProgram(spec) || spec.args === undefined ? null : <p class="soft">If you change it, a shell runs it.</p>}
       <Field label="Image (optional)" name="image" defaultValue={texts.image ?? ''} />
       <div class="fields">
         {hasFreeCount(spec) ? <CountField defaultValue={texts.count ?? '1'} /> : null}

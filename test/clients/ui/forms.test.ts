@@ -100,6 +100,24 @@ describe('forms of the web UI', { skip: NO_BROWSER }, () => {
     assert.equal((await ask('jobs/web')).count, 2);
   });
 
+  test('the arguments of `mete run` are shown as a command line, and stay unless it is changed', async (t) => {
+    const { ask, post, open } = await start(t);
+    const args = ['serve', 'a b'];
+    await post('jobs', { name: 'web', args, restart: 'always' });
+    const page = await open('jobs/web');
+    const change = async (label: string, text: string): Promise<unknown> => {
+      await begin(page, 'Change');
+      assert.equal(await page.getByLabel('Command line').inputValue(), "serve 'a b'");
+      await page.getByLabel(label).fill(text);
+      await press(page, 'Change');
+      await accept(page, 'Confirm');
+      const { spec } = await ask('jobs/web');
+      return [spec.args, spec.command];
+    };
+    assert.deepEqual(await change('Memory', '64'), [args, undefined]);
+    assert.deepEqual(await change('Command line', "serve 'a c'"), [undefined, "serve 'a c'"]);
+  });
+
   test('asks before a new job replaces a stopped one, and names what is lost; a command keeps its lines', async (t) => {
     const { ask, post, open } = await start(t);
     const shop = {

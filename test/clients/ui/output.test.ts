@@ -44,7 +44,7 @@ describe('output in the web UI', { skip: NO_BROWSER }, () => {
   const submit = async (name: string, command: string, more: object = {}): Promise<void> =>
     assert.equal((await cluster.request('ops', '/jobs', { name, command, ...more })).status, 200);
   const ended = (name: string): Promise<JobView> =>
-    waitFor<JobView>(`the end of ${name}`, async () => {
+    waitFor(`the end of ${name}`, async () => {
       const job = await cluster.ask<JobView>(`/jobs/${name}`);
       return job.ended !== null && job;
     });
