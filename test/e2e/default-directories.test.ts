@@ -1,7 +1,8 @@
 /** Masters and agents without `--work-dir` keep their data in a lasting directory. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -30,6 +31,27 @@ test('a master without a work directory keeps its jobs, and names them if it sta
 
   const other = start('0');
   await waitFor('a warning', () => other.output.stderr.includes(`to continue with the data in ${directory},`));
+});
+
+test('other accounts can read nothing that a master stores in a given directory, or in a backup', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+  const at = (name: string): string => join(ground.directory, name);
+  mkdirSync(at('work'), { mode: 0o755 });
+  writeFileSync(at('work/journal'), '', { mode: 0o644 });
+  writeFileSync(at('data'), randomBytes(500_000));
+
+  const where = ['--work-dir', 'work'];
+  const master = ground.start(['master', '--ip', '127.0.0.1', '--port', '0', ...where, '--journal', 'work/journal']);
+  await ground.succeed(['run', '--master', await addressOf(master), '-d', '--file', 'data', '--', 'true']);
+  await ground.succeed(['registry', 'backup', 'work/backup', ...where]);
+
+  const names = ['backup', 'backup.store', 'history', 'journal', 'registry', 'store'];
+  await waitFor('the history', () => readdirSync(at('work')).includes('history'));
+  assert.deepEqual(
+    names.filter((name) => (statSync(at(`work/${name}`)).mode & 0o077) !== 0),
+    [],
+  );
 });
 
 test('an agent without a work directory does not abandon the volumes of its former default', async (t) => {

@@ -3,8 +3,9 @@
  * any effect is performed, so the journal explains everything that other processes have seen, even after the process
  * was killed. The sync policy decides how much a crash of the machine can lose.
  */
-import { closeSync, fsyncSync, openSync, writeFileSync, renameSync } from 'node:fs';
+import { closeSync, fchmodSync, fstatSync, fsyncSync, openSync, writeFileSync, renameSync } from 'node:fs';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { frameOf, JOURNAL_VERSION, type JournalHeader, MAGIC, packValue } from './journal-format.js';
 import type { EventSink } from './runner.js';
 
@@ -38,7 +39,7 @@ export function createJournal<Event>(options: JournalOptions): Journal<Event> {
   const { path, sync = 'interval', syncMs = DEFAULT_SYNC_MS, bufferLimit = DEFAULT_BUFFER_LIMIT } = options;
   const nowMs = options.nowMs ?? (() => performance.now());
   const counters = { events: 0, bytes: 0, writes: 0, syncs: 0 };
-  let file: number | null = guard(path, () => openSync(path, 'w', 0o600));
+  let file: number | null = guard(path, () => openPrivate(path));
   let waiting: Event[] = [];
   let syncedMs = nowMs();
   let dirty = false;
@@ -107,4 +108,12 @@ function guard<T>(path: string, act: () => T): T {
 /** Keeps a closed journal as `PATH.1`, since a new one overwrites the file. Throws MeteError JOURNAL_FAILED. */
 export function rotateJournal(path: string): void {
   guard(path, () => renameSync(path, `${path}.1`));
+}
+
+/** A journal has the variables of tasks. A file that exists already may be open to other accounts. */
+function openPrivate(path: string): number {
+  const file = openSync(path, 'w', 0o600);
+  const stats = fstatSync(file);
+  if (stats.isFile() && (stats.mode & 0o077) !== 0) orElse(() => fchmodSync(file, 0o600), undefined);
+  return file;
 }
