@@ -58,7 +58,8 @@ async function prepareAndLog(
   const image = await store.prepare({ ...request, onProgress }, signal);
   const seconds = Math.round((performance.now() - startMs) / 100) / 10;
   if (bytes > 0) log('info', 'pulled an image', { name: request.name, digest: image.digest, bytes, seconds });
-  const { foreignPlatform } = image;
+  const { foreignPlatform, registryFailure: error } = image;
+  if (error !== undefined) log('warn', 'the registry failed: using the cached image', { name: request.name, error });
   if (foreignPlatform !== undefined) {
     log('warn', 'the image is built for another processor', { name: request.name, platform: foreignPlatform });
   }

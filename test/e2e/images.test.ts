@@ -1,8 +1,12 @@
 /** `mete execute --image` on a cluster, with an image that was never on the agent before. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { SKIP } from '../containers/oci/busybox.js';
-import { buildBusybox, lacks } from '../containers/images/fixtures.js';
+import { busyboxLayer, SKIP } from '../containers/oci/busybox.js';
+import { buildBusybox, lacks, type MadeImage, makeImage } from '../containers/images/fixtures.js';
+import { startRegistry } from '../containers/images/mock-registry.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { endOf, type Ground, openGround, waitFor } from './ground.js';
 
@@ -28,6 +32,37 @@ describe('a cluster with images', { skip: SKIP || lacks('umoci') }, () => {
     const plain = await endOf(ground.start(['run', ...where, '--', 'busybox', 'echo', 'plain']), 'the command');
     assert.deepEqual([plain.code, plain.stdout], [0, 'plain\n'], plain.stderr);
     await cluster.isIdle();
+  });
+
+  test('[C89] a task gets the present latest, and all indices of an array get the same', async (t) => {
+    const layer = busyboxLayer(join(ground.directory, 'layer'));
+    const [one, two] = ['one', 'two'].map((version): MadeImage => {
+      writeFileSync(join(layer, 'version'), `${version}\n`);
+      return makeImage([execFileSync('tar', ['-c', '-C', layer, '.'], { maxBuffer: 2 ** 26 })]);
+    });
+    const images = { 'app:latest': one!, 'app:former': one! };
+    const registry = await startRegistry(t, images);
+    const where = ['--master', cluster.master];
+    const run = (...flags: string[]): string[] => {
+      return ['run', ...where, '--image', `${registry.host}/app`, ...flags, '--', 'cat', '/version'];
+    };
+    assert.equal(await ground.succeed(run()), 'one\n');
+
+    // The tag moves as soon as the first index has asked for it.
+    registry.intercept = (_request, response) => {
+      response.on('finish', () => (images['app:latest'] = two!));
+      return false;
+    };
+    assert.equal(await ground.succeed(run('--name', 'array', '--count', '3', '--parallelism', '1')), 'one\n'.repeat(3));
+    assert.equal(await ground.succeed(run()), 'two\n');
+    await ground.succeed(['restart', ...where, 'array']);
+    await ground.succeed(['wait', ...where, 'array']);
+    assert.equal(await ground.succeed(['logs', ...where, 'array']), 'two\n'.repeat(3));
+
+    registry.intercept = ({ socket }) => Boolean(socket.destroy());
+    const { code, stdout, stderr } = await ground.run(run());
+    assert.deepEqual([code, stdout], [0, 'two\n']);
+    assert.match(stderr, /using the cached image .*app, which may be outdated/);
   });
 
   test('[C71] a missing program is status 127, also for a command in a running container', async () => {

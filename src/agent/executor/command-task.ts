@@ -156,9 +156,9 @@ class CommandTask implements TaskHandle {
     this.launch = launch;
     this.isHolder = labelValue(info.labels, HOLDER_LABEL) !== undefined;
     context.started(process);
-    const { networkInfos = [], healthCheck } = process;
+    const { networkInfos = [], healthCheck, imageDigest } = process;
     const { launcher, containerId } = context;
-    const place = { launch, launcher, networkInfos, healthCheck };
+    const place = { launch, launcher, networkInfos, healthCheck, imageDigest };
     events.running(containerId === undefined ? place : { ...place, containerId });
     await this.follow(process, launch);
   }

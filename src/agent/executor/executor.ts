@@ -18,7 +18,15 @@ import { HOLDER_DONE, HOLDER_LABEL, signalIn, warningIn } from '../../protocol/m
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { limitIn } from '../../protocol/messages/time-limit.js';
 import { killAfterNotice } from './kill-notice.js';
-import { containerStatusOf, finalReport, graceOf, type Group, type RunningTask, stopWatching } from './running-task.js';
+import {
+  containerStatusOf,
+  finalReport,
+  graceOf,
+  type Group,
+  type RunningTask,
+  startLabelsOf,
+  stopWatching,
+} from './running-task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import { awaitLimit, awaitWarning, changeLimit } from './time-limit.js';
 import { type TaskReport, Updates } from './updates.js';
@@ -191,7 +199,7 @@ export class Executor {
         }
         // A range is reported late. Its status has the time at which its last index started.
         const agoMs = range === undefined ? 0 : Math.max(0, performance.now() - startMs - range.delayMs);
-        if (!isReported) this.sendRunning(task, range === undefined ? {} : { labels: range.labels }, agoMs);
+        if (!isReported) this.sendRunning(task, startLabelsOf(place), agoMs);
         this.watch(task, place);
       },
       ended: (report) => this.ended(task, report),

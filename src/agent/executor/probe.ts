@@ -27,6 +27,8 @@ export interface ProbePlace {
   readonly containerId?: string;
   /** The health check of its image, for tasks without one. */
   readonly healthCheck?: ImageHealthCheck | undefined;
+  /** What the tag `latest` of its image stood for. */
+  readonly imageDigest?: string | undefined;
   /** For a range of indices. */
   readonly range?: {
     /** Those of its TASK_RUNNING. */

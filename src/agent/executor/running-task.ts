@@ -1,6 +1,7 @@
 /** What the executor knows of a task, and how that decides its final report. */
 import { printDuration } from '../../base/duration.js';
 import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
+import { IMAGE_DIGEST_LABEL } from '../../protocol/messages/image-digest-label.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { killAfterNotice, type NoticedTask } from './kill-notice.js';
 import type { ProbePlace } from './probe.js';
@@ -46,6 +47,12 @@ export function containerStatusOf({ containerId, networkInfos = [] }: ProbePlace
     ...(containerId === undefined ? {} : { containerId: containerId as ContainerId }),
     ...(networkInfos.length === 0 ? {} : { networkInfos }),
   };
+}
+
+/** The labels of the first TASK_RUNNING. */
+export function startLabelsOf({ range, imageDigest }: ProbePlace): Pick<TaskReport, 'labels'> {
+  if (range !== undefined) return { labels: range.labels };
+  return imageDigest === undefined ? {} : { labels: [{ key: IMAGE_DIGEST_LABEL, value: imageDigest }] };
 }
 
 export function graceOf({ info }: RunningTask): number {

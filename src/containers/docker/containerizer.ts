@@ -6,6 +6,8 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../base/duration.js';
+import { MeteError } from '../../base/errors.js';
+import { noteCachedImage } from '../sandbox/outdated-image.js';
 import { UNKNOWN_STATUS } from '../launch/wait-status.js';
 import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 import type { Container, ContainerOptions, FoundContainer } from '../container.js';
@@ -22,7 +24,7 @@ import { DockerContainer, type DockerContainerOptions, removeContainer } from '.
 import type { CreateBody } from './create-body.js';
 import { describeContainer, type DockerRules, limitsOf } from './describe-container.js';
 import { DockerEngine } from './engine.js';
-import { hasImage, pullImage, type RegistryLogin } from './images.js';
+import { originOf, pullImage, type RegistryLogin, withTag } from './images.js';
 import type { DockerSetup } from './setup.js';
 import { prepareSandboxVolumes } from './volumes.js';
 
@@ -149,8 +151,8 @@ class DockerContainerizer implements Containerizer {
 
   /** Pulls the image and describes the container. Rejects if the engine or the rules of the agent refuse it. */
   private async prepareWith(request: ContainerRequest, given: Readonly<Record<string, string>>): Promise<DockerSetup> {
-    const { workDir, login } = this.options;
-    const { container, command, resources, containerId, directory, user, signal, resolveSecret, secretFiles } = request;
+    const { workDir } = this.options;
+    const { container, command, resources, containerId, directory, user, resolveSecret, secretFiles } = request;
     if (container === undefined) throw new Error('No docker info found in container info');
     const environment: Record<string, string> = { ...given, MESOS_CONTAINER_NAME: nameOf(containerId) };
     Object.assign(environment, variablesOf(command, resolveSecret));
@@ -161,15 +163,29 @@ class DockerContainerizer implements Containerizer {
     prepareSandboxVolumes(container, directory, persistent, user);
     // The user of the image may be any. On the machine others cannot enter the directory of the files.
     for (const file of secretFiles?.values() ?? []) chmodSync(file, 0o444);
-    const { image, forcePullImage = false } = container.docker!;
-    if (forcePullImage || !(await hasImage(this.engine, image))) {
-      await pullImage(this.engine, image, { signal, login: await login(image) });
-    }
+    await this.pull(request, container.docker!);
     if (user?.login !== undefined) await this.addAccount(body, user);
 
     const setup = this.setupFor(containerId, body);
     this.setups.set(containerId, setup);
     return setup;
+  }
+
+  /** An image that was built on this machine is never replaced by one of the same name in a registry. */
+  private async pull(
+    { directory, signal }: ContainerRequest,
+    { image, forcePullImage = false }: NonNullable<ContainerInfo['docker']>,
+  ): Promise<void> {
+    const pull = async (): Promise<void> =>
+      pullImage(this.engine, image, { signal, login: await this.options.login(image) });
+    const origin = forcePullImage ? null : await originOf(this.engine, image);
+    if (origin === null) return pull();
+    if (origin === 'built' || !withTag(image).endsWith(':latest')) return;
+
+    await pull().catch((error: Error) => {
+      signal.throwIfAborted();
+      noteCachedImage(directory, image, error instanceof MeteError ? error.reason : error.message);
+    });
   }
 
   /** Never rejects: most tasks need no account. */

@@ -62,6 +62,9 @@ export async function pullImage(engine: DockerEngine, image: string, options: Pu
   });
 }
 
-export async function hasImage(engine: DockerEngine, image: string): Promise<boolean> {
-  return (await engine.jsonIfFound({ path: `/images/${withTag(image)}/json` })) !== null;
+/** `pulled`: a registry has had the image. Null: the engine lacks it. */
+export async function originOf(engine: DockerEngine, image: string): Promise<'pulled' | 'built' | null> {
+  const found = await engine.jsonIfFound<{ RepoDigests?: string[] | null }>({ path: `/images/${withTag(image)}/json` });
+  if (found === null) return null;
+  return (found.RepoDigests ?? []).length > 0 ? 'pulled' : 'built';
 }

@@ -2,9 +2,13 @@
  * The interface of the image store: it pulls or reads images, unpacks their layers, and keeps both until they are
  * unused. A container mounts the layers with overlayfs; this module knows nothing of tasks and mounts.
  */
+import type { Reader } from './sources/readers.js';
 
-/** When to contact a registry: always; if the image is not in the store; never. Files and folders are always read. */
-export type PullPolicy = 'always' | 'missing' | 'never';
+/**
+ * When to contact a registry: always; if the image is not in the store or has the tag `latest`; only if it is not in the
+ * store; never. Files and folders are always read.
+ */
+export type PullPolicy = 'always' | 'latest' | 'missing' | 'never';
 
 export interface ImageRequest {
   /**
@@ -15,6 +19,8 @@ export interface ImageRequest {
   readonly pull: PullPolicy;
   /** Credentials for this request only: the text of a Docker `config.json`. They precede those of the store. */
   readonly credentials?: string | undefined;
+  /** Must be able to read a local image. Absent: all that this process can read. */
+  readonly reader?: Reader | undefined;
   /** Called at most a few times a second. */
   readonly onProgress?: ((progress: PullProgress) => void) | undefined;
 }
@@ -72,6 +78,10 @@ export interface PreparedImage {
   readonly config: ImageConfig;
   /** The platform that the image is built for, such as `linux/arm64`, if it is not that of this machine. */
   readonly foreignPlatform?: string;
+  /** With the policy and the tag `latest`: the digest that selects this image in its registry, on any platform. */
+  readonly latestDigest?: string;
+  /** Why the registry could not say whether the stored image is still the latest. */
+  readonly registryFailure?: string;
 }
 
 /** Methods reject with MeteError, which says what was wrong with the image, the registry or the disk. */

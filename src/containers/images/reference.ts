@@ -22,6 +22,8 @@ export interface FileReference {
   readonly path: string;
   /** Which image of the folder or file; null: the only one. */
   readonly tag: string | null;
+  /** The file is in the folder that the operator has made the default registry. */
+  readonly isOfRegistry?: true;
 }
 
 export type ImageReference = RegistryReference | FileReference;
@@ -46,6 +48,11 @@ function invalid(name: string, reason: string, hint = EXAMPLES): MeteError {
 
 export function isDigest(text: string): boolean {
   return DIGEST.test(text);
+}
+
+/** Whether a name is that of whatever was pushed last. */
+export function isLatest(reference: ImageReference): boolean {
+  return reference.kind === 'registry' && reference.digest === null && reference.tag === 'latest';
 }
 
 /** The host that a registry's name stands for. */

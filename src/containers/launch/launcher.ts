@@ -47,6 +47,8 @@ export interface LaunchedProcess {
   readonly networkInfos?: NetworkInfos;
   /** HEALTHCHECK of its image; absent: none. */
   readonly healthCheck?: ImageHealthCheck | undefined;
+  /** What the tag `latest` of its image stood for. */
+  readonly imageDigest?: string | undefined;
   /**
    * Resolves to the wait status (wait-status.ts) when the process itself has exited; other members may still run. After
    * a crash of the launcher it may be UNKNOWN_STATUS. Never rejects; stays pending after `Launcher.close`.

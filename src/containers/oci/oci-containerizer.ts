@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import { namesIn } from '../../platform/system/files.js';
 import { CAPABILITIES } from '../../protocol/messages/linux.js';
 import type { ImageConfig, ImageStore, PreparedImage } from '../images/images.js';
+import { noteCachedImage } from '../sandbox/outdated-image.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { JoinedNetwork, Networks } from '../cni/networks.js';
 import { ownerOf } from '../container-names.js';
@@ -209,18 +210,20 @@ export class OciContainers {
     writeSpec(oci.bundle, withDevices(spec, devices));
     const described = this.describe(oci, prepared.config, network, devices);
     const environment = withHome(described, prepared, user.uid, isRoot(request.user));
-    const setup = { ...described, environment, overlay, imageVolumes, cgroupsPath };
+    const setup = { ...described, environment, overlay, imageVolumes, cgroupsPath, imageDigest: prepared.latestDigest };
     writeSetup(oci.bundle, setup);
     return setup;
   }
 
   /** Pulls an image and keeps it for the container. */
-  private async pull({ containerId, resolveSecret, signal }: ContainerRequest, image?: Image): Promise<PreparedImage> {
+  private async pull(request: ContainerRequest, image?: Image): Promise<PreparedImage> {
+    const { containerId, resolveSecret, signal, directory, user } = request;
     const { images } = this.options;
     const { name = '', config } = image?.docker ?? {};
     const credentials = config === undefined ? undefined : Buffer.from(resolveSecret(config)).toString();
-    const pull = image?.cached === false ? 'always' : 'missing';
-    const prepared = await images.prepare({ name, pull, credentials }, signal);
+    const pull = image?.cached === false ? 'always' : image?.cached === true ? 'missing' : 'latest';
+    const prepared = await images.prepare({ name, pull, credentials, reader: user ?? undefined }, signal);
+    if (prepared.registryFailure !== undefined) noteCachedImage(directory, name, prepared.registryFailure);
     await images.hold(this.holderOf(containerId), prepared);
     return prepared;
   }

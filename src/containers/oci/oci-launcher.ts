@@ -70,12 +70,13 @@ export class OciLauncher implements Launcher {
 
   /** The first process of the container, with a stop signal that works there. */
   private ofContainer(first: LaunchedProcess): LaunchedProcess {
-    const { healthCheck, networkInfos, realTimeStopSignal, stopSignal = realTimeStopSignal } = this.setup;
+    const { healthCheck, imageDigest, networkInfos, realTimeStopSignal, stopSignal = realTimeStopSignal } = this.setup;
     return {
       ...first,
       id: first.id,
       networkInfos,
       healthCheck,
+      imageDigest,
       signal: (name, target = 'members') => {
         if (name !== 'SIGTERM') first.signal(name, target);
         else if (stopSignal === undefined) sendStopSignal(first, name, target);

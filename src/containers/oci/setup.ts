@@ -21,6 +21,8 @@ export interface OciSetup extends ContainerSetup {
   readonly environment: Readonly<Record<string, string>>;
   /** The command of the image, for tasks without one. */
   readonly image: Pick<ImageConfig, 'entrypoint' | 'cmd'>;
+  /** What the tag `latest` stood for; absent: the image has another name. */
+  readonly imageDigest?: string | undefined;
   /** The stop signal of the image, for its first process; absent: all processes get SIGTERM. */
   readonly stopSignal?: NodeJS.Signals | undefined;
   /** The same for a signal without a name, as SIGRTMIN+3 (37). Command hosts of former releases ignore it. */

@@ -17,6 +17,7 @@ import { killIfDue, noteHealth, stopTask } from './health.js';
 import { describeEnd, removeInstance, setCancelled, setDelayed, setHealthy, setPhase } from './instances.js';
 import { takeLateResult } from './late-results.js';
 import { notifyFailing } from './notify.js';
+import { pinImage } from './pinned-image.js';
 import { isLost, isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, type EndOfTask, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import { isUndecided } from './restore/findings.js';
@@ -130,6 +131,7 @@ function isAlive(
   }
   if (status.state === 'TASK_RUNNING') {
     task.runningMs ??= state.nowMs;
+    pinImage(state, instance, status);
     noteStart(task, status, receivedMs);
     if (instance.phase !== 'running') setPhase(state, instance, 'running', task);
     noteHealth(state, instance, status, effects);

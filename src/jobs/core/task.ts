@@ -13,6 +13,7 @@ import { parseResources } from '../../resources/parse-text.js';
 import { afterPreemption, batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
 import { SPEC_HASH_LABEL, workHashOf } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
+import { pinnedDigestOf } from './pinned-image.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
 import { stampLabelsOf } from './restore/task-stamp.js';
@@ -156,6 +157,8 @@ export function taskOf(
   const { container } = task;
   if (container === undefined) return task;
 
+  const digest = pinnedDigestOf(instance.job.stored);
+  if (digest !== undefined) container.mesos!.image!.docker!.name += `@${digest}`;
   if (containerPorts !== undefined) container.networkInfos = [{ name: 'bridge', portMappings: mappings }];
   if (volume?.path.startsWith('/') === true) {
     container.volumes = [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' }];

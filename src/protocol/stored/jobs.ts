@@ -21,6 +21,7 @@ import {
   object,
   oneOf,
   optional,
+  since,
   taskId,
   text,
   timeMs,
@@ -116,6 +117,15 @@ const formerLimit = object(
   'A time limit that was changed; they are listed from the oldest.',
 );
 
+const pinnedImage = object(
+  {
+    digest: text('Digest of the image.'),
+    revision: integer('Revision of the job.'),
+    beginMs: timeMs('When the run began.', 'begin'),
+  },
+  'What the tag `latest` stood for when the first instance of a run started.',
+);
+
 export const storedJob = object(
   {
     spec: jobSpec,
@@ -148,6 +158,7 @@ export const storedJob = object(
     inherited: optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
     shared,
     deployedBy,
+    pinnedImage: since(11, optional(pinnedImage)),
   },
   'A job.',
 );

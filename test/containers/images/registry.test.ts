@@ -369,3 +369,75 @@ test('[C89] uses plain HTTP only for this machine and named registries', SKIP, a
   await rejects(prepare(store, `${registry.host}/app:1`), 'FORBIDDEN', refused);
   assert.deepEqual(other.requests, []);
 });
+
+test(
+  '[C89] latest is checked before each use, and the stored image stands in for a failed registry',
+  SKIP,
+  async (t) => {
+    const next = makeImage([tarOf([{ name: 'new' }])]);
+    const images = { 'app:latest': IMAGE, 'app:1': IMAGE };
+    const registry = await startRegistry(t, images);
+    const store = await openStore(t);
+    const use = async (name: string): Promise<(string | undefined)[]> => {
+      const image = await prepare(store, `${registry.host}/${name}`, { pull: 'latest' });
+      return [image.digest, image.latestDigest, image.registryFailure];
+    };
+    assert.deepEqual(await use('app'), [IMAGE.digest, IMAGE.digest, undefined]);
+    assert.deepEqual(await use('app:1'), [IMAGE.digest, undefined, undefined]);
+
+    Object.assign(images, { 'app:latest': next, 'app:1': next });
+    assert.equal(
+      (await prepare(store, `${registry.host}/app`)).digest,
+      IMAGE.digest,
+      'the policy missing does not ask',
+    );
+    assert.deepEqual(await use('app:latest'), [next.digest, next.digest, undefined]);
+    assert.deepEqual(await use('app:1'), [IMAGE.digest, undefined, undefined]);
+
+    registry.intercept = (_request, response) => Boolean(response.writeHead(503).end());
+    const before = registry.requests.length;
+    assert.deepEqual(await use('app'), [next.digest, next.digest, 'the registry responded with status 503']);
+    assert.deepEqual(await use(`app@${next.digest}`), [next.digest, undefined, undefined]);
+    assert.equal(registry.requests.length, before + 1, 'a start waits for no retries');
+
+    registry.intercept = (_request, response) => Boolean(response.writeHead(404).end());
+    await rejects(use('app'), 'NOT_FOUND', /does not have latest/);
+  },
+);
+
+test('[C89] a stored image serves only the logins that its registry has accepted', SKIP, async (t) => {
+  const registry = await startRegistry(t, { 'app:1': IMAGE, 'app:latest': IMAGE });
+  let accepted: string[] | null = ['alice', 'bob', 'agent'].map((user) => `Basic ${btoa(`${user}:secret`)}`);
+  registry.intercept = ({ headers: { authorization = '' } }, response) => {
+    if (accepted?.includes(authorization) !== false) return false;
+    return Boolean(response.writeHead(401, { 'www-authenticate': 'Basic realm="registry"' }).end());
+  };
+  const loginOf = (username: string): string =>
+    JSON.stringify({ auths: { [registry.host]: { username, password: 'secret' } } });
+  let store = await openStore(t);
+  const use = (user?: string, name = 'app:1'): Promise<unknown> =>
+    prepare(store, `${registry.host}/${name}`, { pull: 'latest', credentials: user && loginOf(user) });
+
+  for (const name of ['app:1', 'app']) await use('alice', name);
+  for (const name of ['app:1', 'app', `app:1@${IMAGE.digest}`]) {
+    for (const user of [undefined, 'eve']) await rejects(use(user, name), 'NOT_AUTHENTICATED', /credentials/);
+  }
+  await use('bob');
+  assert.equal(registry.requests.filter(({ line }) => line.endsWith(LARGE_BLOB)).length, 1);
+
+  const { intercept } = registry;
+  registry.intercept = (_request, response) => Boolean(response.writeHead(503).end());
+  await Promise.all([use('alice'), use('bob'), use('alice', 'app')]);
+  for (const name of ['app:1', 'app']) await rejects(use('eve', name), 'UNAVAILABLE', /503/);
+
+  registry.intercept = intercept;
+  accepted = null;
+  await use();
+  accepted = [`Basic ${btoa('agent:secret')}`];
+  await use('eve');
+
+  // The login of the agent serves all of its tasks.
+  store = await openStore(t, { dockerConfig: loginOf('agent') });
+  await use();
+  await use('eve');
+});

@@ -1,7 +1,17 @@
 /** The image store: folders and archives, containers that hold images, garbage collection, several processes. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../wait.js';
@@ -237,4 +247,29 @@ test('[C89] images in folders and files cannot read other files, or block the ag
   const archive = join(folder, 'archive.tar');
   writeFileSync(archive, tarOf([{ name: 'manifest.json', content: 'secret' }]));
   await rejects(prepare(store, `docker-archive:${archive}`), 'INVALID_ARGUMENT', /its manifest\.json is invalid/);
+});
+
+test('[C89] the user of the task must be able to read a local image, also a stored one', SKIP, async (t) => {
+  const folder = temporaryFolder(t);
+  const [layout, archive, link] = [join(folder, 'hidden/layout'), join(folder, 'image.tar'), join(folder, 'link')];
+  writeLayout(layout, { a: A });
+  execFileSync('tar', ['-c', '-f', archive, '-C', layout, '.']);
+  execFileSync('chmod', ['-R', 'a+rX', folder]);
+  symlinkSync(layout, link);
+  const store = await openStore(t);
+  const reader = { name: 'alice', uid: 60001, gid: 60001, groups: [60001] };
+  const names = [`oci:${layout}`, `oci:${link}`, `oci-archive:${archive}`];
+  for (const name of names) assert.equal((await prepare(store, name, { reader })).digest, A.digest);
+
+  chmodSync(join(folder, 'hidden'), 0o750);
+  chmodSync(archive, 0o640);
+  for (const name of names) {
+    await rejects(
+      prepare(store, name, { reader }),
+      name.startsWith('oci:') ? 'INVALID_ARGUMENT' : 'NOT_FOUND',
+      /user alice of the task has no access to .*(hidden|image.tar)/,
+    );
+    await prepare(store, name, { reader: { ...reader, groups: [0] } });
+    await prepare(store, name);
+  }
 });

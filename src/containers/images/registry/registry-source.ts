@@ -12,7 +12,7 @@ import type { RegistryCredentials } from './credentials.js';
 import { downloadBlob } from './download.js';
 import type { RegistryHttp } from './http.js';
 import { readBody } from './read-body.js';
-import { temporaryError, withRetries } from './retries.js';
+import { isTemporary, temporaryError, withRetries } from './retries.js';
 
 export interface DownloadSteps {
   readonly download: (path: string) => Promise<void>;
@@ -54,8 +54,9 @@ export class RegistrySource implements ImageSource {
       response.resume();
       const found = response.headers['docker-content-digest'];
       return typeof found === 'string' ? found : null;
-    } catch {
+    } catch (error) {
       signal.throwIfAborted();
+      if (isTemporary(error)) throw error;
       return null;
     }
   };

@@ -7,6 +7,7 @@ import { type ByteSource, tarEntries } from '../../archive/tar-entries.js';
 import { TAR_BLOCK } from '../../archive/tar-header.js';
 import { checkDiskSpace } from '../disk-space.js';
 import { MAX_DOCUMENT_BYTES } from '../manifest.js';
+import { checkReader, type Reader } from './readers.js';
 
 /** Paths are relative. Methods throw Error if a file is missing. */
 export interface FileTree {
@@ -32,7 +33,7 @@ async function readAll(path: string, chunks: AsyncIterable<Buffer>): Promise<Buf
 }
 
 /** Opens a regular file: a pipe would block this process, and devices have no end. */
-async function openRegular(path: string, moreFlags = 0): Promise<FileHandle> {
+async function openRegular(path: string, reader: Reader | undefined, moreFlags = 0): Promise<FileHandle> {
   const check = (found: Stats): void => {
     if (!found.isFile()) throw new Error(`${basename(path)} is not a regular file`);
   };
@@ -40,6 +41,7 @@ async function openRegular(path: string, moreFlags = 0): Promise<FileHandle> {
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | moreFlags);
   try {
     check(await file.stat());
+    await checkReader(file, reader);
     return file;
   } catch (error) {
     await file.close();
@@ -48,9 +50,9 @@ async function openRegular(path: string, moreFlags = 0): Promise<FileHandle> {
 }
 
 /** Symbolic links are not followed: they could expose files that the author of the folder may not read. */
-export async function openFolder(folder: string): Promise<FileTree> {
+export async function openFolder(folder: string, reader?: Reader): Promise<FileTree> {
   if (!(await stat(folder)).isDirectory()) throw new Error('it is not a directory');
-  const openFile = (path: string): Promise<FileHandle> => openRegular(join(folder, path), constants.O_NOFOLLOW);
+  const openFile = (path: string): Promise<FileHandle> => openRegular(join(folder, path), reader, constants.O_NOFOLLOW);
   const stream = async function* (path: string): AsyncGenerator<Buffer> {
     const file = await openFile(path);
     try {
@@ -119,6 +121,7 @@ export interface ArchiveOptions {
   /** A path for the decompressed archive, which has a name only until it is open. */
   readonly scratch: string;
   readonly signal: AbortSignal;
+  readonly reader?: Reader | undefined;
 }
 
 /** Decompressed bytes between two checks of the free disk space. */
@@ -148,7 +151,7 @@ async function decompress(file: FileHandle, { scratch, signal }: ArchiveOptions)
 
 /** The archive, decompressed if that is needed. */
 async function openTar(path: string, options: ArchiveOptions): Promise<FileHandle> {
-  const file = await openRegular(path);
+  const file = await openRegular(path, options.reader);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(TAR_BLOCK), 0, TAR_BLOCK, 0);
     if (compressionOf(buffer.subarray(0, bytesRead)) === null) return file;

@@ -14,7 +14,7 @@ import {
 export interface ImageSource {
   /** The image's manifest or index. */
   root(): Promise<Buffer>;
-  /** The digest of `root`, if it is cheaper to get; null: unknown. */
+  /** The digest of `root`, if it is cheaper to get; null: unknown. Rejects if the source is not available now. */
   rootDigest?(): Promise<string | null>;
   /** A manifest or configuration. The caller checks its digest. */
   document(descriptor: Descriptor): Promise<Buffer>;

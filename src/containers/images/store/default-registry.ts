@@ -36,5 +36,5 @@ export function parseDefaultRegistry(value: string): DefaultRegistry {
 function inFolder(folder: string, name: string): ImageReference {
   const reference = parseReference(name, FOLDER_HOST);
   if (reference.kind !== 'registry' || reference.host !== FOLDER_HOST) return reference;
-  return { kind: 'docker-archive', path: join(folder, `${name}.tar`), tag: null };
+  return { kind: 'docker-archive', path: join(folder, `${name}.tar`), tag: null, isOfRegistry: true };
 }

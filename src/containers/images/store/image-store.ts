@@ -1,11 +1,12 @@
 /** The image store of a machine: pulls images, unpacks their layers, and removes what is unused. */
 import { rm } from 'node:fs/promises';
-import { MeteError } from '../../../base/errors.js';
+import { defined } from '../../../base/defined.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { checkDiskSpace } from '../disk-space.js';
-import type { ImageRequest, ImageStore, PreparedImage } from '../images.js';
+import type { ImageRequest, ImageStore, PreparedImage, PullPolicy } from '../images.js';
 import type { LayerLimits } from '../layers/unpack-layer.js';
 import { platformOf } from '../manifest.js';
-import { DOCKER_HUB, type ImageReference, printReference } from '../reference.js';
+import { DOCKER_HUB, type ImageReference, isLatest, printReference, type RegistryReference } from '../reference.js';
 import { parseDockerConfig } from '../registry/credentials.js';
 import { RegistryHttp } from '../registry/http.js';
 import { findImage, type FoundImage, type ImageSource } from '../sources/image-source.js';
@@ -15,7 +16,8 @@ import { type DefaultRegistry, parseDefaultRegistry } from './default-registry.j
 import { addDirectories } from './directories-layer.js';
 import { removeDamaged, syncLayers } from './durability.js';
 import { addLayer, useLayer, visibleLayers } from './layer-folders.js';
-import { openSource, type SourceContext } from './open-source.js';
+import { loginsFor, mayUse, withAccepted } from './logins.js';
+import { openSource, type SourceAccess, type SourceContext } from './open-source.js';
 import { ProgressReports } from './progress.js';
 import {
   addHold,
@@ -26,8 +28,9 @@ import {
   readRecords,
   recordPath,
   removeHolds,
+  writeRecord,
 } from './records.js';
-import { prepareFolders, touch, writeJson } from './store-files.js';
+import { prepareFolders, touch } from './store-files.js';
 
 export interface ImageStoreOptions extends Partial<LayerLimits> {
   /** The folder of the store; created if it does not exist. */
@@ -58,6 +61,14 @@ const PARALLEL_LAYERS = 3;
 const LIMITS: LayerLimits = { maxBytes: 100 * 2 ** 30, maxEntries: 2_000_000 };
 /** What was used within this time is not collected by default. So an image stays between `prepare` and `hold`. */
 const MIN_AGE_MS = 600_000;
+/** A silent registry delays the start of a stored image by this time. */
+const CHECK_MS = 10_000;
+
+/** The work that equal requests share. */
+interface PullWork extends SourceAccess {
+  readonly key: string;
+  readonly signal: AbortSignal;
+}
 
 /** Opens a store. Several processes may use it at a time. Rejects with MeteError for invalid options. */
 export async function openImageStore(options: ImageStoreOptions): Promise<ManagedImageStore> {
@@ -92,12 +103,14 @@ class Store implements ImageStore {
   }
 
   readonly prepare = async (request: ImageRequest, signal: AbortSignal): Promise<PreparedImage> => {
-    const { name, pull, credentials = '', onProgress } = request;
+    const { name, pull, credentials, onProgress } = request;
     const reference = this.registry.parse(name);
-    const key = JSON.stringify([printReference(reference), pull, credentials]);
+    const logins = loginsFor(reference, credentials, this.context.credentials);
+    const reader = reference.kind === 'registry' || reference.isOfRegistry === true ? undefined : request.reader;
+    const key = JSON.stringify([printReference(reference), pull, logins, reader?.name]);
     const either = AbortSignal.any([signal, this.closing.signal]);
     return this.progress.during(key, onProgress, () =>
-      this.pulls.run(key, either, (shared) => this.find(reference, request, key, shared)),
+      this.pulls.run(key, either, (shared) => this.find(reference, pull, { key, logins, reader, signal: shared })),
     );
   };
 
@@ -149,33 +162,65 @@ class Store implements ImageStore {
     this.context.http.close();
   };
 
-  private async find(
-    reference: ImageReference,
-    { pull, credentials }: ImageRequest,
-    key: string,
-    signal: AbortSignal,
-  ): Promise<PreparedImage> {
+  private async find(reference: ImageReference, pull: PullPolicy, work: PullWork): Promise<PreparedImage> {
     const name = printReference(reference);
-    if (reference.kind === 'registry' && pull !== 'always') {
-      const record = await readRecord(this.root, name);
-      if (record !== null && (await this.useAll(record))) return preparedImage(this.root, record);
-      if (pull === 'never') {
-        throw notStored(name, 'not in the image store, and the pull policy is never', 'pull it with mete image pull');
+    const { logins, signal } = work;
+    const followsTag = pull === 'latest' && isLatest(reference);
+    const imageOf = (record: ImageRecord): PreparedImage => {
+      const latestDigest = followsTag ? record.rootDigest : undefined;
+      return { ...preparedImage(this.root, record), ...defined({ latestDigest }) };
+    };
+
+    const record = reference.kind === 'registry' ? await this.stored(reference) : null;
+    if (pull === 'never' && reference.kind === 'registry') {
+      if (record !== null) return imageOf(record);
+      throw notStored(name, 'not in the image store, and the pull policy is never', 'pull it with mete image pull');
+    }
+
+    if (record !== null) {
+      const isPermitted = mayUse(record, logins);
+      const mayUseStored = isPermitted && pull !== 'always';
+      if (mayUseStored && !followsTag) return imageOf(record);
+
+      const { digest, failure } = await this.check(reference, work);
+      if (mayUseStored && failure !== undefined) return { ...imageOf(record), registryFailure: failure };
+      if (digest !== null && digest === record.rootDigest) {
+        if (!isPermitted) await writeRecord(this.root, withAccepted(record, logins));
+        return imageOf(record);
       }
     }
-    const source = await openSource(reference, this.context, credentials, signal);
+
+    const source = await openSource(reference, this.context, work, signal);
     try {
-      return (await this.unchanged(name, source)) ?? (await this.pull(reference, source, key, signal));
+      return imageOf(await this.pull(reference, source, work));
     } finally {
       await source.close();
     }
   }
 
-  /** The stored image if the registry still has the same. Registries limit the number of pulls, but not of checks. */
-  private async unchanged(name: string, source: ImageSource): Promise<PreparedImage | null> {
-    const record = source.rootDigest === undefined ? null : await readRecord(this.root, name);
-    if (record?.rootDigest === undefined || (await source.rootDigest?.()) !== record.rootDigest) return null;
-    return (await this.useAll(record)) ? preparedImage(this.root, record) : null;
+  /** The complete image of a name, marked as used. An image with a digest may be stored under its tag. */
+  private async stored(reference: RegistryReference): Promise<ImageRecord | null> {
+    let record = await readRecord(this.root, printReference(reference));
+    if (record === null && reference.digest !== null) {
+      const tagged = await readRecord(this.root, printReference({ ...reference, digest: null }));
+      if (tagged?.rootDigest === reference.digest) record = tagged;
+    }
+    return record !== null && (await this.useAll(record)) ? record : null;
+  }
+
+  /** Asks a registry once which digest a name has. Registries limit the number of pulls, but not of checks. */
+  private async check(reference: ImageReference, work: PullWork): Promise<{ digest: string | null; failure?: string }> {
+    const timeout = AbortSignal.timeout(CHECK_MS);
+    const source = await openSource(reference, this.context, work, AbortSignal.any([work.signal, timeout]));
+    try {
+      return { digest: (await source.rootDigest?.()) ?? null };
+    } catch (error) {
+      work.signal.throwIfAborted();
+      const reason = error instanceof MeteError ? error.reason : errorMessage(error);
+      return { digest: null, failure: timeout.aborted ? `no response in ${CHECK_MS / 1000} s` : reason };
+    } finally {
+      await source.close();
+    }
   }
 
   /** Marks an image and its layers as used. False if a layer is missing. */
@@ -188,9 +233,8 @@ class Store implements ImageStore {
   private async pull(
     reference: ImageReference,
     source: ImageSource,
-    key: string,
-    signal: AbortSignal,
-  ): Promise<PreparedImage> {
+    { key, logins, signal }: PullWork,
+  ): Promise<ImageRecord> {
     const name = printReference(reference);
     const image = await findImage(name, source, platformOf(process.arch));
     const bytes = image.layers.reduce((sum, { descriptor }) => sum + descriptor.size, 0);
@@ -205,11 +249,11 @@ class Store implements ImageStore {
       const { volumes } = image.config;
       const own = await addDirectories({ ...this.limits, root: this.root, diffIds, volumes, signal });
       const all = own === null ? diffIds : [...diffIds, own];
-      record = { name, ...found, diffIds: all, bytes, pulledMs: Date.now() };
+      record = withAccepted({ name, ...found, diffIds: all, bytes, pulledMs: Date.now() }, logins);
     } while (!(await this.useAll(record)));
-    await writeJson(this.root, recordPath(this.root, name), record);
+    await writeRecord(this.root, record);
     syncLayers(this.root).catch(() => undefined);
-    return preparedImage(this.root, record);
+    return record;
   }
 
   private async addLayers(

@@ -19,6 +19,8 @@ export interface ImageRecord {
   readonly bytes: number;
   /** Milliseconds since 1970. */
   readonly pulledMs: number;
+  /** Digests of the logins that may use it (logins.ts); absent: it is public. */
+  readonly logins?: readonly string[];
 }
 
 interface Hold {
@@ -32,6 +34,10 @@ export const recordPath = (root: string, name: string): string => join(root, 'im
 export async function readRecord(root: string, name: string): Promise<ImageRecord | null> {
   const record = await readJson<ImageRecord>(recordPath(root, name));
   return record?.name === name ? record : null;
+}
+
+export function writeRecord(root: string, record: ImageRecord): Promise<void> {
+  return writeJson(root, recordPath(root, record.name), record);
 }
 
 async function readAll<T>(folder: string): Promise<T[]> {
