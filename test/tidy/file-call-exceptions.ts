@@ -61,6 +61,7 @@ export const OF_MASTER = {
   'the registry, its lock and the journal: a master must not continue without them': [
     'base/replace-file',
     'platform/runner/journal',
+    'platform/storage/disk-room',
     'platform/storage/lmdb-backend',
     'platform/storage/lmdb-exclusive',
     'platform/storage/lmdb-pages',
@@ -81,6 +82,7 @@ export const OF_AGENT = {
     'containers/oci/machine',
   ],
   'files of the kernel': [
+    'agent/shell/memory-watch',
     'containers/cgroups/cgroup-mounts',
     'containers/cgroups/cgroups',
     'containers/cgroups/cpuset',
@@ -112,6 +114,7 @@ export const OF_AGENT = {
     'containers/images/layers/image-files',
     'containers/images/registry/download',
     'containers/images/sources/file-tree',
+    'containers/images/sources/readers',
     'containers/images/store/collect',
     'containers/images/store/downloads',
     'containers/images/store/durability',

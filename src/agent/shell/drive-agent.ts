@@ -36,6 +36,7 @@ import { createLaunchAudit, type LaunchAudit } from './launch-audit.js';
 import { Executors, type Leftovers } from './executors.js';
 import type { HostedExecutorsOptions } from './hosted-executors.js';
 import { createIsolation, createResizer, type Isolation } from './isolation.js';
+import { MemoryWatch } from './memory-watch.js';
 import type { AgentAccess } from './operator-access.js';
 import type { Out, Turn } from './held-effects.js';
 import { OutputGate } from './write-ahead.js';
@@ -327,15 +328,20 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   });
   const core: CoreAccess = {
     state,
-    push: (event) => void runner.push(event),
+    push: (event) => void feed(event),
     now: () => runner.now(),
     warn: (text, error) => log('warn', text, { error: error.message }),
+  };
+  const memory = new MemoryWatch({ ...core, members: () => executors.members() });
+  const feed = (event: AgentEvent): PushResult => {
+    memory.precede(event);
+    return runner.push(event);
   };
   const isolation = options.cgroups === null ? null : createIsolation(options.cgroups, core);
   const push = (event: Incoming): PushResult => {
     if (event.type === 'MessageReceived') hideSecrets(event.message);
     if (isolation !== null) checkLimitFirst(isolation, state, event);
-    return runner.push(event);
+    return feed(event);
   };
   const guarded = auth === null ? push : checked(auth, push, (link, reason) => links.close(link, reason));
   const links = linksOf(log, core.now, guarded);
@@ -351,7 +357,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const fetcher = createFetcher(options.workDir.fetchDirectory, options.fetcherLimits, store, options.folders);
   const executors = executorsOf(options, core, { fetcher, isolation, auth, links, secrets, audit });
   const resize = createResizer({ state, isolation, executors });
-  const watchEnds = startWatches(options, core, executors);
+  const watchEnds = [...startWatches(options, core, executors), memory.start()];
 
   return {
     executors,

@@ -26,6 +26,7 @@ import { withRlimits } from '../../containers/launch/rlimits.js';
 import { type User, userToRunAs } from '../../containers/launch/users.js';
 import { createMesosContainerizer } from '../../containers/mesos-containerizer.js';
 import type { Marks } from '../../containers/processes/members.js';
+import type { ProcessEntry } from '../../containers/processes/proc.js';
 import { readMembers, readUsages, type Usage } from '../../containers/processes/usage.js';
 import { hasImage } from '../../protocol/container-images.js';
 import { isRange, rangeOf } from '../../protocol/messages/ranges.js';
@@ -312,7 +313,7 @@ export class Executors {
   }
 
   /** The processes of each running container. */
-  members(): ReadonlyMap<ContainerId, readonly { readonly pid: number }[]> {
+  members(): ReadonlyMap<ContainerId, readonly ProcessEntry[]> {
     return readMembers(this.marks());
   }
 

@@ -5,6 +5,7 @@ import { defined } from '../../base/defined.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import { MAX_NICE } from '../../protocol/job-limits.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
+import { DEFAULT_MEM_LABEL } from '../../protocol/messages/default-mem-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { submitOnce } from '../cli/jobs/managed/submit-once.js';
 import type { MasterClient } from '../cli/master-client.js';
@@ -157,6 +158,8 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   if (options.lastOf(...MEMORY_OPTIONS) === 'mem-per-cpu')
     given['mem-per-cpu'] = String(sizeOf(options, 'mem-per-cpu'));
   const ids = { uid: process.getuid?.(), gid: process.getgid?.() };
+  const ofMemory =
+    options.lastOf(...MEMORY_OPTIONS) === undefined ? [[DEFAULT_MEM_LABEL.key, DEFAULT_MEM_LABEL.value]] : [];
   const labels = asText({ ...given, ...ids, partition, tasks, nodes: allocation.likelyNodes, command });
   return {
     displayName,
@@ -166,7 +169,10 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...gangOf(allocation),
     ...(await chainFieldsOf(options, follower, request)),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
-    labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
+    labels: Object.fromEntries([
+      ...Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value]),
+      ...ofMemory,
+    ]),
   };
 }
 

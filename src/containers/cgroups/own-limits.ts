@@ -2,6 +2,7 @@
  * Reads the CPU and memory limits of this process from its cgroups, v1 and v2. A Docker or Kubernetes container is such
  * a cgroup. The limits of all parent cgroups apply, too.
  */
+import { totalmem } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { readOrEmpty } from '../../platform/system/files.js';
 import { type Mount, parseMounts, readMountInfo } from '../processes/mounts.js';
@@ -49,31 +50,64 @@ function least(found: readonly (number | null)[]): number | null {
   return limits.length === 0 ? null : Math.min(...limits);
 }
 
+interface OwnGroup {
+  readonly directory: string;
+  /** Null in v2. */
+  readonly controllers: readonly string[] | null;
+}
+
+/** The cgroups of this process in all hierarchies, and their parents. */
+function ownGroups(read: Read, mountInfo: string): OwnGroup[] {
+  const mounts = parseMounts(mountInfo);
+  return read('/proc/self/cgroup')
+    .split('\n')
+    .flatMap((line) => {
+      const [, names, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
+      if (names === undefined || path === undefined) return [];
+
+      const controllers = names === '' ? null : names.split(',');
+      const mount = mounts.find(({ type, options }) =>
+        controllers === null
+          ? type === 'cgroup2'
+          : type === 'cgroup' && controllers.every((name) => options.includes(name)),
+      );
+      return mount === undefined ? [] : groupsFrom(path, mount).map((directory) => ({ directory, controllers }));
+    });
+}
+
+function memoryLimitOf({ directory, controllers }: OwnGroup, read: Read): number | null {
+  if (controllers === null) return memoryOf(read(join(directory, 'memory.max')));
+  return controllers.includes('memory') ? memoryOf(read(join(directory, 'memory.limit_in_bytes'))) : null;
+}
+
+function cpuLimitOf({ directory, controllers }: OwnGroup, read: Read): number | null {
+  const file = (name: string): string => read(join(directory, name));
+  if (controllers === null) return cpusOf(...(file('cpu.max').trim().split(' ') as [string, string?]));
+  return controllers.includes('cpu') ? cpusOf(file('cpu.cfs_quota_us'), file('cpu.cfs_period_us')) : null;
+}
+
 /** Reads the limits. Facts: cgroups(7), and cgroup-v1 and cgroup-v2 in the kernel documentation. */
 export function readOwnLimits(read: Read = readOrEmpty, mountInfo: string = readMountInfo()): OwnLimits {
-  const mounts = parseMounts(mountInfo);
-  const cpus: (number | null)[] = [];
-  const memory: (number | null)[] = [];
-  for (const line of read('/proc/self/cgroup').split('\n')) {
-    const [, names, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
-    if (names === undefined || path === undefined) continue;
-    const controllers = names.split(',');
-    const isCommon = names === '';
-    const mount = mounts.find(({ type, options }) =>
-      isCommon ? type === 'cgroup2' : type === 'cgroup' && controllers.every((name) => options.includes(name)),
-    );
-    if (mount === undefined) continue;
-    for (const group of groupsFrom(path, mount)) {
-      const file = (name: string): string => read(join(group, name));
-      if (isCommon) {
-        cpus.push(cpusOf(...(file('cpu.max').trim().split(' ') as [string, string?])));
-        memory.push(memoryOf(file('memory.max')));
-      }
-      if (controllers.includes('cpu')) cpus.push(cpusOf(file('cpu.cfs_quota_us'), file('cpu.cfs_period_us')));
-      if (controllers.includes('memory')) memory.push(memoryOf(file('memory.limit_in_bytes')));
-    }
-  }
-  return { cpus: least(cpus), memoryBytes: least(memory) };
+  const groups = ownGroups(read, mountInfo);
+  return {
+    cpus: least(groups.map((group) => cpuLimitOf(group, read))),
+    memoryBytes: least(groups.map((group) => memoryLimitOf(group, read))),
+  };
+}
+
+export interface LimitedGroup {
+  readonly directory: string;
+  readonly version: 1 | 2;
+  readonly limitBytes: number;
+}
+
+/** The cgroups around this process that may use less memory than the machine has. */
+export function limitedMemoryGroups(): LimitedGroup[] {
+  return ownGroups(readOrEmpty, readMountInfo()).flatMap((group): LimitedGroup[] => {
+    const limitBytes = memoryLimitOf(group, readOrEmpty) ?? Infinity;
+    const version = group.controllers === null ? 2 : 1;
+    return limitBytes < totalmem() ? [{ directory: group.directory, version, limitBytes }] : [];
+  });
 }
 
 /** Number of CPUs in the affinity mask of this process (affinity, cpuset); null if unknown. */

@@ -6,7 +6,7 @@ import { orElse } from '../../base/or-else.js';
 import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 
 const FILE = 'oom_score_adj';
-const MAX_SCORE = 1000;
+export const MAX_OOM_SCORE = 1000;
 
 /**
  * Takes a new child process out of the protection that its parent has, such as by OOMScoreAdjust= in the unit of an
@@ -27,7 +27,7 @@ export function endOomProtection(pid: number | undefined, proc = '/proc'): void 
  */
 export function burstOomScore({ memoryBytes, maxMemoryBytes = memoryBytes }: ResourceLimits): number | null {
   if (maxMemoryBytes <= memoryBytes) return null;
-  return Math.max(0, MAX_SCORE - Math.floor((MAX_SCORE * memoryBytes) / totalmem()));
+  return Math.max(0, MAX_OOM_SCORE - Math.floor((MAX_OOM_SCORE * memoryBytes) / totalmem()));
 }
 
 /** Has no effect on a process that has ended. */

@@ -3,7 +3,7 @@ import { CONTAINER_VARIABLE, type Marks } from './members.js';
 import { type ProcessEntry, readProcessTable } from './proc.js';
 
 /** Page size for /proc/<pid>/stat; Linux on x86-64 and most arm64 systems. */
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 
 export interface Usage {
   readonly processes: number;

@@ -46,6 +46,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const labelled = Object.assign({}, spec, {
     ports: portsOf(spec),
     hasOnlyAddedPorts: (spec.ports ?? []).length === 0,
+    hasDefaultMem: (resources?.['mem'] ?? spec.tasks?.resources?.['mem']) === undefined,
     labels: { ...own, ...warningLabels(spec), ...killNoticeLabels(spec), ...labels },
   });
   if (module === undefined) return Object.assign(labelled, batchFieldsOf(spec), specificFieldsOf(spec));

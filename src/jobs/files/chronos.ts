@@ -156,7 +156,11 @@ export function chronosJobs(job: Fields, nowMs: number): object[] {
     after: unlessEmpty(Object.fromEntries(parents.map((parent) => [jobNameOf(parent), 'succeeded']))),
     ...(parents.length > 0 ? {} : scheduleIn(job, nowMs)),
     retries: (job.number('retries') ?? 2) || undefined,
-    resources: withoutUndefined({ ...amounts, disk: job.number('disk') || undefined }),
+    resources: withoutUndefined({
+      ...amounts,
+      mem: job.number('mem') || undefined,
+      disk: job.number('disk') || undefined,
+    }),
     env: variablesIn(job, amounts),
     files: unlessEmpty([...filesIn(job, ['output_file', 'destPath']), ...(script === undefined ? [] : [script])]),
     constraints: constraintsIn(job, ['EQUALS']),

@@ -50,7 +50,8 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   const { files = [], image } = options;
   const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
   const { signal } = place.stop;
-  const template = templateOf(options, place.role);
+  const hasDefaultMem = (options.memMb ?? options.resources?.['mem']) === undefined;
+  const template = { ...templateOf(options, place.role), hasDefaultMem };
   const words = wordsOf(command);
   const program = typeof command === 'string' ? { command } : { args: words };
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };

@@ -63,7 +63,7 @@ test('flags are the fields of the job', async () => {
     update: { maxSurge: 2 },
     killTimeout: '10s',
     notify: { url: 'http://localhost/hook', on: 'failure' },
-    resources: { cpus: 1, mem: 128, gpus: 1 },
+    resources: { cpus: 1, gpus: 1 },
     constraints: { rack: 'r1' },
     env: { A: 'b=c' },
     secrets: { T: 'token' },

@@ -156,7 +156,7 @@ test("Chronos' jobs become schedules and successors", () => {
     schedule: '30 2 * * *',
     timezone: 'Europe/Berlin',
     retries: 2,
-    resources: { cpus: 0.5, mem: 128 },
+    resources: { cpus: 0.5 },
     env: {
       A: 'b',
       CHRONOS_JOB_NAME: 'night.ly',

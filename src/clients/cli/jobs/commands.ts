@@ -13,7 +13,7 @@ import { addCommandFlags } from './command-flags.js';
 function withDetach(command: Command): Command {
   return command
     .option('-d, --detach', 'run it in the background: print its id for mete logs, status and kill, and exit')
-    .option('--driver-resources <resources>', 'with --detach: resources of the driver', 'cpus:0.1;mem:128');
+    .option('--driver-resources <resources>', 'with --detach: resources of the driver', 'cpus:0.1');
 }
 
 export function addStartCommand(program: Command, context: CommandContext, done: (code: number) => void): void {

@@ -46,6 +46,7 @@ export async function runExecute(flags: Fields, context: CommandContext): Promis
     ...(command === null ? {} : { command }),
     ...(config.killAfterMs === undefined ? {} : { timeout: printDuration(config.killAfterMs) }),
     exactResources: held,
+    hasDefaultMem: resources === EXECUTE_SETTINGS.resources.default,
     networkInfos,
     ignoresImageHealthCheck: image !== undefined && !config.healthcheck,
   };
@@ -97,6 +98,7 @@ export async function runAsCommand(words: readonly string[], flags: Fields, cont
     ...(taskTimeoutMs === undefined ? {} : { timeout: printDuration(taskTimeoutMs) }),
     ...(taskDurationMs === undefined ? {} : { duration: printDuration(taskDurationMs) }),
     exactResources: parseResources(`cpus:${cpus};mem:${memBytes / MIB}`),
+    hasDefaultMem: config.memBytes === undefined,
     ignoresImageHealthCheck: config.image !== undefined && !config.healthcheck,
   };
   const task: Task = { ...config, name: name ?? 'run', template, limitFlag: '--task-timeout', quiet: true };

@@ -60,7 +60,8 @@ function withFlags({ task, flags }: CommandRequest, { err }: CommandContext): Ta
 
   const { resources = {}, ...fields } = flags.task;
   const exactResources = needsOf(task.template).plus(Resources.fromScalars(resources));
-  const template = { ...task.template, ...fields, exactResources };
+  const hasDefaultMem = task.template.hasDefaultMem === true && resources['mem'] === undefined;
+  const template = { ...task.template, ...fields, exactResources, hasDefaultMem };
   const isShorter = (a?: string, b?: string): boolean => a !== undefined && (b === undefined || msOf(a) < msOf(b));
   let limitFlag = '--timeout';
   if (timeout !== undefined && !isShorter(fields.timeout, timeout)) {
@@ -78,9 +79,10 @@ function isAmount({ descriptor }: Lot): boolean {
 function fieldsOf(template: TaskTemplate): Record<string, unknown> {
   const { networkInfos, ignoresImageHealthCheck } = template;
   const needs = needsOf(template);
+  const { mem = 0, ...amounts } = quantitiesToRecord(amountsFor(needs, isAmount));
   return {
     ...Object.fromEntries(Object.entries(template).filter(([name]) => name in TASK_FIELDS)),
-    resources: { cpus: 0, mem: 0, ...quantitiesToRecord(amountsFor(needs, isAmount)) },
+    resources: { cpus: 0, ...(template.hasDefaultMem === true ? {} : { mem }), ...amounts },
     specificResources: needs.lots.every(isAmount) ? undefined : printLots(needs.lots.filter((lot) => !isAmount(lot))),
     networks: networkInfos,
     imageHealthCheck: ignoresImageHealthCheck === true ? false : undefined,

@@ -5,6 +5,7 @@ import { withFields } from '../../../base/with-fields.js';
 import { printStoreUri } from '../../../protocol/file-store.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../../protocol/messages/container.js';
+import { DEFAULT_MEM_LABEL } from '../../../protocol/messages/default-mem-label.js';
 import { PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
 import type { JobFile } from '../../../protocol/messages/task-spec.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
@@ -103,12 +104,14 @@ function containerOf(name: string, networkInfos: NetworkInfos = []): ContainerIn
   return { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name } } }, ...networks };
 }
 
-function labelsOf({ priority = 0, preemptible, minRuntime, gpuModel, labels }: TaskTemplate): Record<string, string> {
+function labelsOf(template: TaskTemplate): Record<string, string> {
+  const { priority = 0, preemptible, minRuntime, gpuModel, hasDefaultMem, labels } = template;
   const own: Record<string, string> = {};
   if (priority !== 0) own[PREEMPTION_LABELS.priority] = String(priority);
   if (preemptible === false) own[PREEMPTION_LABELS.preemptible] = 'false';
   if (minRuntime !== undefined) own[PREEMPTION_LABELS.minRuntime] = String(msOf(minRuntime) / 1000);
   if (gpuModel !== undefined) own[GPU_MODEL] = gpuModel;
+  if (hasDefaultMem === true) own[DEFAULT_MEM_LABEL.key] = DEFAULT_MEM_LABEL.value;
   return { ...own, ...labels };
 }
 

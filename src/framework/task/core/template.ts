@@ -27,6 +27,8 @@ export interface TaskTemplate extends TaskSpec {
   readonly uris?: NonNullable<CommandInfo['uris']>;
   /** The networks of its container; absent: that of the agent. */
   readonly networkInfos?: NetworkInfos;
+  /** The user has not stated its `mem`. */
+  readonly hasDefaultMem?: boolean;
   /** HEALTHCHECK of the image does not apply. */
   readonly ignoresImageHealthCheck?: boolean;
   /** The scheduler has added all its ports, so none of them is in `PORT`. */

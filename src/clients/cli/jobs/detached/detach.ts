@@ -9,6 +9,7 @@ import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
 import { ownUser } from '../../../../base/own-user.js';
 import { configTexts, flagOf, type Settings } from '../../../../daemon/settings/config.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
+import { DEFAULT_RESOURCES } from '../../../../framework/task/core/template.js';
 import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -17,11 +18,14 @@ import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../../../framew
 import { launchDriver } from '../../../../framework/task/shell/launch-driver.js';
 import { defaultConnectMs, parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import type { FrameworkInfo, MasterInfo } from '../../../../protocol/messages/framework.js';
+import { Resources } from '../../../../resources/resources.js';
 import { clientLog } from '../../client-log.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { withReachableMaster } from '../../reach-master.js';
 import { explainsWaiting } from '../waiting.js';
 import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
+
+const DEFAULT_MEM = Resources.fromScalars({ mem: DEFAULT_RESOURCES.mem });
 
 /** The settings of `mete run` and `mete execute` that the launch needs. */
 type Configuration = Pick<
@@ -108,6 +112,7 @@ function frameworkInfoOf(job: DetachedJob, user: string, principal: string | und
 export async function detach(job: DetachedJob, context: CommandContext): Promise<number> {
   const { config, name, inputs, files } = job;
   const resources = RESOURCES.read(job.resources, '--driver-resources');
+  const hasDefaultMem = resources.get('mem') === 0;
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
   const credential = credentialOfClient(config, (text) => context.err(`mete: ${text}`));
   const user = config.user ?? ownUser();
@@ -139,7 +144,8 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
           ...defined({ role: config.role, priority: config.priority, preemptible: config.preemptible }),
           meteArguments: ['driver'],
           uris: [{ value: server.urlOf(`/${PACKAGE_FILE}`), outputFile: PACKAGE_FILE, extract: false }],
-          exactResources: resources,
+          exactResources: hasDefaultMem ? resources.plus(DEFAULT_MEM) : resources,
+          hasDefaultMem,
         },
         connectTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
         onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
