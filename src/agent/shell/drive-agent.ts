@@ -45,7 +45,7 @@ import { watchPorts } from './ports-watch.js';
 import { noteOwner } from './sandbox-owners.js';
 import { watchSandboxes } from './sandbox-watch.js';
 import { TaskSecrets, type TaskSecretsOptions } from './task-secrets.js';
-import { addVolumes, clearVolumes } from './volumes.js';
+import { addQueuedVolumes, addVolumes, clearVolumes } from './volumes.js';
 import type { WorkDir } from './work-dir.js';
 
 export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
@@ -310,7 +310,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     else if (effect.type === 'ResizeExecutor') resize(effect);
     else if (effect.type === 'ConfineDevices') isolation?.confine(effect.containerId);
     else if (effect.type === 'DestroyExecutor') executors.destroy(effect.containerId);
-    else if (effect.type === 'LinkVolumes') addVolumes(options, effect);
+    else if (effect.type === 'LinkVolumes') addVolumes(options, core, effect);
     else if (effect.type === 'RemoveVolumes') void clearVolumes(options, effect);
     else if (effect.type === 'Exit') options.onExit(effect);
   };
@@ -335,6 +335,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const memory = new MemoryWatch({ ...core, members: () => executors.members() });
   const feed = (event: AgentEvent): PushResult => {
     memory.precede(event);
+    if (event.type === 'ExecutorStarted') addQueuedVolumes(options, core, event.containerId);
     return runner.push(event);
   };
   const isolation = options.cgroups === null ? null : createIsolation(options.cgroups, core);

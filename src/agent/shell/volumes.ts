@@ -1,8 +1,14 @@
-/** Changes to persistent volumes while the agent runs. Failures are logged. */
+/** Changes to persistent volumes while the agent runs. */
+import { basename } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
+import { errorMessage } from '../../base/errors.js';
 import { linkVolumes, openVolumes, removeVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { hasImage } from '../../protocol/container-images.js';
+import type { Resource } from '../../protocol/messages/common.js';
+import type { ContainerId } from '../../protocol/schema/schema.js';
 import type { AgentEffect } from '../core/events.js';
+import type { Executor } from '../core/state.js';
+import type { CoreAccess } from './core-access.js';
 
 interface Options {
   readonly workDir: { readonly path: string };
@@ -11,17 +17,45 @@ interface Options {
 
 type Change<Type extends AgentEffect['type']> = Extract<AgentEffect, { readonly type: Type }>;
 
-/** Links volumes into the sandbox of a running executor. In a container with an image it cannot get more of them. */
-export function addVolumes({ workDir, log }: Options, { executor, directory, volumes }: Change<'LinkVolumes'>): void {
-  if (hasImage(executor.container)) return;
+/**
+ * Links the volumes of later tasks into the sandbox of a custom executor. If that fails, the executor ends, as in Mesos:
+ * a task would write its data into the sandbox, and lose it. A container with an image cannot get more volumes.
+ */
+function link({ workDir }: Options, core: CoreAccess, executor: Executor, resources: readonly Resource[]): void {
+  const { containerId, directory, info } = executor;
+  if (hasImage(info.container)) return;
 
   try {
-    for (const path of linkVolumes(openVolumes(workDir.path, volumes, directory), directory, true)) {
-      log('warn', 'a persistent volume is not linked: the executor has a file at its path', { directory, path });
-    }
+    const [taken] = linkVolumes(openVolumes(workDir.path, resources, directory), directory, true);
+    if (taken !== undefined) throw new Error(`the executor has a file at ${taken}`);
   } catch (error) {
-    log('warn', 'failed to link a persistent volume', { error: (error as Error).message });
+    // The tasks of a group have links of their own.
+    if (info.type === 'DEFAULT') return;
+
+    const message = `Failed to link a persistent volume: ${errorMessage(error)}`;
+    core.push({
+      type: 'ExecutorLimited',
+      at: core.now(),
+      containerId,
+      reason: 'REASON_CONTAINER_UPDATE_FAILED',
+      message,
+    });
   }
+}
+
+/** An executor that has not started may have no sandbox yet; `addQueuedVolumes` serves it. */
+export function addVolumes(options: Options, core: CoreAccess, { directory, volumes }: Change<'LinkVolumes'>): void {
+  const executor = core.state.containers.get(basename(directory) as ContainerId);
+  if (executor !== undefined && executor.pid !== null) link(options, core, executor, volumes);
+}
+
+/** Links the volumes of the tasks that wait for an executor which has just started. */
+export function addQueuedVolumes(options: Options, core: CoreAccess, containerId: ContainerId): void {
+  const executor = core.state.containers.get(containerId);
+  if (executor === undefined || executor.generated) return;
+
+  const resources = [...executor.queued.values()].flatMap(({ info }) => info.resources ?? []);
+  link(options, core, executor, resources);
 }
 
 /** Deletes the data of destroyed volumes. */

@@ -1,6 +1,6 @@
 /** An agent with a real master and real executors: command tasks, jobs, and all kinds of exits. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
@@ -350,5 +350,24 @@ test('[A84] tasks find their persistent volumes in their sandbox, also those of 
   await stateful.launchOn('widgets', [{ taskId: 'plain' as TaskId, executor }]);
   await stateful.launchOn('widgets', [{ taskId: 'later' as TaskId, executor, resources: [...needs, volume] }]);
   await until(() => existsSync(join(path, 'custom/runs/latest/data/file')));
+  stateful.send({ type: 'SHUTDOWN', executorId: executor.executorId, agentId });
+  await stateful.ended('later');
+
+  // The second task arrives before the sandbox exists. Then the executor replaces the link.
+  const value = 'until cat data/file; do sleep 0.05; done; rm data; mkdir data; sleep 1000';
+  const early = { ...executorOf('early'), command: { value } };
+  await stateful.launchOn('widgets', [
+    { taskId: 'one' as TaskId, executor: early },
+    { taskId: 'two' as TaskId, executor: early, resources: [...needs, volume] },
+  ]);
+  await until(() => lstatSync(join(path, 'early/runs/latest/data'), { throwIfNoEntry: false })?.isDirectory() === true);
+  stateful.send({ type: 'KILL', taskId: 'two' as TaskId });
+  await stateful.ended('two');
+  await stateful.launchOn('widgets', [{ taskId: 'three' as TaskId, executor: early, resources: [...needs, volume] }]);
+  const { reason, message } = await stateful.ended('three');
+  assert.deepEqual(
+    [reason, message],
+    ['REASON_CONTAINER_UPDATE_FAILED', 'Failed to link a persistent volume: the executor has a file at data'],
+  );
   stateful.close();
 });
