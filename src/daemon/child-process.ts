@@ -32,7 +32,7 @@ export function startChild(
   environment: NodeJS.ProcessEnv = process.env,
 ): ChildDaemon {
   const log = logPath(workDir, name);
-  const file = openSync(log, 'a');
+  const file = openSync(log, 'a', 0o640);
   // In a process group of its own, so that Ctrl-C reaches only the parent, which stops its children in order.
   const child = spawn(self.execPath, [...self.args, ...args], {
     stdio: ['ignore', file, file, 'ipc'],

@@ -52,6 +52,8 @@ export function loginVariables(user: User | null, sandbox: string): Record<strin
   // Without SHELL, bash and tmux take the shell of the account. That of a task user permits no login either.
   if (account.lacksShell === true || account.login !== undefined) variables['SHELL'] = '/bin/sh';
 
+  // An agent in a container has no LANG. Only Linux is known to have this locale.
+  if (process.platform === 'linux') variables['LANG'] = 'C.UTF-8';
   for (const inherited of INHERITED) {
     const value = process.env[inherited];
     if (value !== undefined) variables[inherited] = value;

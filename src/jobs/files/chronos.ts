@@ -10,6 +10,7 @@ import {
   type Fields,
   filesIn,
   HOST_ASSIGNMENT,
+  imageIn,
   jobNameOf,
   type Rules,
   unlessEmpty,
@@ -38,7 +39,6 @@ export const JOB_RULES: Rules = {
 };
 
 export const CONTAINER_RULES: Rules = {
-  forcePullImage: ['ignored', 'the agent decides when it pulls'],
   volumes: ['unsupported', 'convert the file, and give the job a `volume`'],
   parameters: ['unsupported', 'jobs have no options of Docker'],
   network: ['unsupported', HOST_NETWORK, 'HOST'],
@@ -143,7 +143,7 @@ export function chronosJobs(job: Fields, nowMs: number): object[] {
     return [];
   }
   const container = job.object('container');
-  const image = container.text('image');
+  const image = imageIn(container);
   const containerType = image === undefined ? undefined : (container.text('type')?.toUpperCase() ?? 'DOCKER');
   container.finish({ ...CONTAINER_RULES, type: 'output' });
   const { script, ...command } = commandIn(job, containerType);

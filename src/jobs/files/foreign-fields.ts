@@ -196,3 +196,13 @@ export function constraintsIn(
   });
   return unlessEmpty(Object.fromEntries(found));
 }
+
+/** The image of a container. Agents ask the registry only for `latest`, so another forced tag would stay outdated. */
+export function imageIn(container: Fields): string | undefined {
+  const image = container.text('image');
+  const hasOtherTag = /^[^@]*:(?!latest$)[^/@]+$/.test(image ?? '');
+  if (container.flag('forcePullImage') === true && hasOtherTag) {
+    container.remark('unsupported', 'forcePullImage', 'only the tag latest is pulled anew; give each image a new tag');
+  }
+  return image;
+}

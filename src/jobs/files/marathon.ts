@@ -12,6 +12,7 @@ import {
   type Fields,
   filesIn,
   HOST_ASSIGNMENT,
+  imageIn,
   jobNameOf,
   type Rules,
   unlessEmpty,
@@ -66,7 +67,6 @@ export const CONTAINER_RULES: Rules = {
 };
 
 export const DOCKER_RULES: Rules = {
-  forcePullImage: ['ignored', 'the agent decides when it pulls'],
   credential: ['unsupported', LOGIN],
   pullConfig: ['unsupported', LOGIN],
   parameters: ['unsupported', DOCKER],
@@ -276,7 +276,7 @@ interface Container {
 function containerIn(app: Fields): Container {
   const container = app.object('container');
   const docker = container.object('docker');
-  const image = docker.text('image');
+  const image = imageIn(docker);
   const mappings = [...container.objects('portMappings'), ...docker.objects('portMappings')];
   let isBridged = false;
   const modes = [[docker, 'network'] as const, ...app.objects('networks').map((net) => [net, 'mode'] as const)];

@@ -51,7 +51,7 @@ function prettyTarget(target: LogTarget, environment: NodeJS.ProcessEnv): { writ
 function openFile(path: string): LineFile {
   try {
     mkdirSync(dirname(path), { recursive: true });
-    return new LineFile(openSync(path, 'a'), { isBatched: true });
+    return new LineFile(openSync(path, 'a', 0o640), { isBatched: true });
   } catch (cause) {
     throw new MeteError('INVALID_ARGUMENT', {
       field: 'logFile',

@@ -312,3 +312,12 @@ test('apply names an extract that has nothing to unpack', async (t) => {
   const named = remarks.map(({ kind, field }) => `${kind} ${field}`);
   assert.deepEqual(named, ['ignored files[0].extract', 'ignored files[2].extract']);
 });
+
+test('forcePullImage is unsupported where an agent would keep an old image', () => {
+  const remarks = (image: string): string[] =>
+    remarksOn({ id: 'a', container: { docker: { image, forcePullImage: true } } });
+  for (const image of ['app', 'host:5000/app', 'app:latest', `app:1@sha256:${'0'.repeat(64)}`]) {
+    assert.deepEqual(remarks(image), [], image);
+  }
+  assert.deepEqual(remarks('host:5000/app:staging'), ['unsupported container.docker.forcePullImage']);
+});

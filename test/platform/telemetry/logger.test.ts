@@ -1,7 +1,7 @@
 /** Log lines: fields, formats, log file. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -94,6 +94,7 @@ test('appends JSON lines to the log file', () => {
       lines.map((line) => (JSON.parse(line) as { text: string }).text),
       ['first', 'second'],
     );
+    assert.equal(statSync(logFile).mode & 0o007, 0, 'it has the audit log');
     const refused = (): unknown => createLogger('master', { logLevel: 'info', logFile: directory }, target());
     assert.throws(refused, (error) => error instanceof MeteError && error.code === 'INVALID_ARGUMENT');
   } finally {

@@ -29,6 +29,9 @@ test('commands have the variables of a login, which executor and task may change
   const { environment } = launchOf(info, container, null);
   const { HOME, USER: user, LOGNAME, LANG: language } = environment;
   assert.deepEqual([HOME, user, LOGNAME, language], ['/tmp', 'other', 'mine', 'de_DE.UTF-8']);
+
+  delete process.env['LANG'];
+  if (process.platform === 'linux') assert.equal(loginVariables(USER, '/sandbox')['LANG'], 'C.UTF-8');
 });
 
 test('the sandbox is the home directory of a user who cannot write to another one', () => {
