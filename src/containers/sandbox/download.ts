@@ -1,9 +1,10 @@
 /** Downloads a file over HTTP with limits for its size and for stalled connections. */
 import { open } from 'node:fs/promises';
-import { get as getOverHttp, type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { MeteError, type ErrorCode } from '../../base/errors.js';
 import { startTimer } from '../../base/long-timer.js';
 import { orElse } from '../../base/or-else.js';
+import { requestResponse } from '../../platform/tls/http-request.js';
 import { pinOptions } from '../../platform/tls/pinned.js';
 import { routeTo } from '../../platform/tls/proxy.js';
 
@@ -53,13 +54,6 @@ function reasonOf(error: unknown): string {
   return message === '' ? (code ?? 'no connection') : message;
 }
 
-async function request(url: URL, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
-  const get = url.protocol === 'https:' ? (await import('node:https')).get : getOverHttp;
-  return new Promise((resolve, reject) => {
-    get(url, { signal, ...routeTo(url, headers, false), ...pinOptions(url.hash) }, resolve).on('error', reject);
-  });
-}
-
 /**
  * Requests a file and follows redirects. `fetch` would decompress a file that has a Content-Encoding, as servers send
  * it with `.gz` files.
@@ -67,7 +61,8 @@ async function request(url: URL, headers: Headers, signal: AbortSignal): Promise
 async function requestFile(from: URL, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
   let url = from;
   for (let redirects = 0; ; redirects++) {
-    const response = await request(url, url.origin === from.origin ? headers : HEADERS, signal);
+    const route = routeTo(url, url.origin === from.origin ? headers : HEADERS, false);
+    const response = await requestResponse(url, { signal, ...route, ...pinOptions(url.hash) });
     const { location } = response.headers;
     if (!REDIRECTS.includes(response.statusCode) || location === undefined) return response;
     response.destroy();

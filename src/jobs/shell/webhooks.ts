@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../base/duration.js';
 import { startTimer } from '../../base/long-timer.js';
 import { retryAfterMs } from '../../containers/images/registry/retries.js';
+import { requestResponse } from '../../platform/tls/http-request.js';
 import { routeTo } from '../../platform/tls/proxy.js';
 import type { WebhookResult } from '../core/events.js';
 import type { StoredNotification } from '../../protocol/stored/jobs.js';
@@ -26,6 +27,8 @@ const TIMEOUT_MS = 10_000;
 const MAX_PAUSE_MS = 3_600_000;
 /** Further requests to a host wait; their timeout starts when they are sent. */
 const REQUESTS_PER_HOST = 8;
+
+const STOPPING = 'the master is stopping';
 
 interface HostQueue {
   /** Requests that are in progress or wait. */
@@ -50,7 +53,7 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
   const patterns = hosts.map((host) => host.toLowerCase());
   const plain = new http.Agent();
   const secure = new https.Agent();
-  const pending = new Set<http.ClientRequest>();
+  const pending = new Set<AbortController>();
   /** By URL, the end of the pause that its server has asked for. */
   const pauses = new Map<string, Promise<void>>();
   let isClosed = false;
@@ -65,27 +68,28 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     if (patterns.some((pattern) => matches(pattern, url))) return null;
     return `the master sends no notifications to ${url.host}; an operator allows it with --notify-hosts ${url.host}`;
   };
-  const send = ({ id, url, body }: StoredNotification, done: (result: WebhookResult) => void): void => {
-    const [client, agent] = new URL(url).protocol === 'https:' ? [https, secure] : [http, plain];
+  const send = async ({ id, url, body }: StoredNotification): Promise<WebhookResult> => {
     const headers = { 'content-type': 'application/json', 'user-agent': 'mete', 'idempotency-key': id };
-    const request = client.request(url, { method: 'POST', ...routeTo(new URL(url), headers, agent) }, (response) => {
-      const result = resultOf(response.statusCode ?? 0);
+    const route = routeTo(new URL(url), headers, new URL(url).protocol === 'https:' ? secure : plain);
+    const stop = new AbortController();
+    const timer = startTimer(() => stop.abort(), timeoutMs).unref();
+    pending.add(stop);
+    try {
+      const response = await requestResponse(url, { method: 'POST', ...route, body, signal: stop.signal });
+      const result = resultOf(response.destroy().statusCode ?? 0);
       const pauseMs = result.outcome === 'failed' ? retryAfterMs(response, Date.now()) : 0;
       if (pauseMs > 0) pause(url, pauseMs);
-      finish(result);
-    });
-    const finish = (result: WebhookResult): void => {
+      return result;
+    } catch (error) {
+      if (error instanceof URIError) throw error;
+      if (stop.signal.aborted) return { outcome: 'failed', reason: isClosed ? STOPPING : 'the request timed out' };
+
+      const { code, message } = error as NodeJS.ErrnoException;
+      return { outcome: 'failed', reason: code === undefined ? message : `the request failed with ${code}` };
+    } finally {
       clearTimeout(timer);
-      pending.delete(request);
-      request.destroy();
-      done(result);
-    };
-    const timer = startTimer(() => finish({ outcome: 'failed', reason: 'the request timed out' }), timeoutMs).unref();
-    pending.add(request);
-    request.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      finish({ outcome: 'failed', reason: code === undefined ? message : `the request failed with ${code}` });
-    });
-    request.end(body);
+      pending.delete(stop);
+    }
   };
   const queues = new Map<string, HostQueue>();
   const inTurn = async <T>(host: string, work: () => Promise<T>): Promise<T> => {
@@ -101,10 +105,10 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
   };
   /** Null: its server has asked for a pause while it was queued. */
   const attempt = async (notification: StoredNotification): Promise<WebhookResult | null> => {
-    if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
+    if (isClosed) return { outcome: 'failed', reason: STOPPING };
     if (pauses.has(notification.url)) return null;
     // Node throws for a URL whose user or password is not properly escaped.
-    return new Promise<WebhookResult>((done) => send(notification, done)).catch((): WebhookResult => ({
+    return send(notification).catch((): WebhookResult => ({
       outcome: 'rejected',
       reason: 'the URL, or the proxy of the master, is invalid',
     }));
@@ -122,7 +126,7 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     },
     close() {
       isClosed = true;
-      for (const request of pending) request.destroy();
+      for (const stop of pending) stop.abort();
     },
   };
 }

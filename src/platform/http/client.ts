@@ -4,11 +4,11 @@
  * retried once on a new one; other errors are not retried.
  */
 import { createHash } from 'node:crypto';
-import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
-import type * as Https from 'node:https';
+import { Agent, type ClientRequest, type IncomingMessage } from 'node:http';
 import { timerMs } from '../../base/duration.js';
 import { ERRORS, type ErrorCode, MeteError } from '../../base/errors.js';
 import { startTimer } from '../../base/long-timer.js';
+import { requestResponse } from '../tls/http-request.js';
 import { pinOptions } from '../tls/pinned.js';
 import { type Received, writeVerified } from './body.js';
 import { type ByteRange, rangeHeader } from './ranges.js';
@@ -60,12 +60,12 @@ export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   const pooling = { keepAlive: true, maxSockets: maxConnections, maxFreeSockets: maxConnections };
   const agent = new Agent(pooling);
   let secureAgent: Agent | null = null;
-  const send = async (request: Omit<ClientRequest, 'agent' | 'secure' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
-    if (!request.url.startsWith('https:')) return sendWithRetry({ ...request, agent, secure: null, idleTimeoutMs });
+  const send = async (request: Omit<Sending, 'agent' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
+    if (!request.url.startsWith('https:')) return sendRequest({ ...request, agent, idleTimeoutMs });
     // Most processes never need it.
     const secure = await import('node:https');
     secureAgent ??= new secure.Agent(pooling);
-    return sendWithRetry({ ...request, agent: secureAgent, secure, idleTimeoutMs });
+    return sendRequest({ ...request, agent: secureAgent, idleTimeoutMs });
   };
   const get = async (url: string, { range }: FetchOptions = {}): Promise<HttpResponse> => {
     if (range !== undefined && range.to <= range.from) return emptyResponse();
@@ -97,52 +97,41 @@ export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   };
 }
 
-interface ClientRequest {
+interface Sending {
   readonly method: string;
   readonly url: string;
   readonly headers: Record<string, string>;
   readonly body?: Uint8Array;
-  readonly agent: Agent;
-  /** For `https:`. */
-  readonly secure: typeof Https | null;
+  /** False: a new connection. */
+  readonly agent: Agent | false;
   readonly idleTimeoutMs: number;
 }
 
 /** Sends a request, and retries it once if a kept-alive connection was stale. */
-async function sendWithRetry(request: ClientRequest): Promise<IncomingMessage> {
+async function sendRequest(given: Sending): Promise<IncomingMessage> {
+  const { url, idleTimeoutMs, ...options } = given;
+  if (!URL.canParse(url) || !/^https?:/.test(url)) throw failed('INVALID_ARGUMENT', url, 'it is not an HTTP URL');
+
+  let request: ClientRequest | undefined;
+  let hasResponse = false;
+  const onRequest = (sent: ClientRequest): void => {
+    request = sent.setTimeout(timerMs(idleTimeoutMs), () => {
+      if (!hasResponse) sent.destroy(timedOut(url, idleTimeoutMs));
+    });
+  };
   try {
-    return await sendRequest(request);
+    const pin = url.startsWith('https:') ? pinOptions(url) : {};
+    const response = await requestResponse(url, { ...options, ...pin, onRequest });
+    hasResponse = true;
+    return response;
   } catch (error) {
-    if (!(error instanceof MeteError && error.cause === STALE)) throw error;
-    return sendRequest({ ...request, agent: new (request.secure ?? { Agent }).Agent() });
+    if (error instanceof MeteError) throw error;
+
+    const { code, message } = error as NodeJS.ErrnoException;
+    const isStale = request?.reusedSocket === true && (code === 'ECONNRESET' || code === 'EPIPE');
+    if (isStale) return sendRequest({ ...given, agent: false });
+    throw failed('UNREACHABLE', url, message || (code ?? 'no connection'), error);
   }
-}
-
-/** Marks errors caused by a stale connection. */
-const STALE = Symbol('stale connection');
-
-function sendRequest(given: ClientRequest): Promise<IncomingMessage> {
-  const { method, url, headers, body, agent, secure, idleTimeoutMs } = given;
-  return new Promise((resolve, reject) => {
-    if (!URL.canParse(url) || !/^https?:/.test(url)) throw failed('INVALID_ARGUMENT', url, 'it is not an HTTP URL');
-    const options = { method, headers, agent };
-    const request =
-      secure === null ? httpRequest(url, options) : secure.request(url, { ...options, ...pinOptions(url) });
-    let hasResponse = false;
-    request.setTimeout(timerMs(idleTimeoutMs), () => {
-      if (!hasResponse) request.destroy(timedOut(url, idleTimeoutMs));
-    });
-    request.on('error', (error: NodeJS.ErrnoException) => {
-      if (error instanceof MeteError) return reject(error);
-      const isStale = request.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-      reject(failed('UNREACHABLE', url, error.message || (error.code ?? 'no connection'), isStale ? STALE : error));
-    });
-    request.once('response', (response) => {
-      hasResponse = true;
-      resolve(response);
-    });
-    request.end(body);
-  });
 }
 
 function timedOut(url: string, afterMs: number): MeteError {

@@ -1,5 +1,6 @@
 /** Reads files of agents and masters with requests to `/files/download` and `/files/archive`. */
-import { type Agent, get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
+import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { requestResponse } from '../tls/http-request.js';
 import { clientOptions, type TlsIdentity } from '../tls/tls.js';
 import { POSITION_HEADER, rangeHeader } from './ranges.js';
 
@@ -104,7 +105,8 @@ async function receive(
   let timer = arm();
   const signals = signal === undefined ? [silence.signal] : [signal, silence.signal];
   try {
-    const response = await request(url, headers, tls, AbortSignal.any(signals), pool);
+    const route = tls === null ? { agent: pool } : { agent: pool ?? false, ...clientOptions(tls, 'agent') };
+    const response = await requestResponse(url, { headers, signal: AbortSignal.any(signals), ...route });
     // No new data. An empty file has no valid range.
     if (response.statusCode === 416) return void response.resume();
     const isExpected = isWanted(response);
@@ -121,22 +123,4 @@ async function receive(
   } finally {
     clearTimeout(timer);
   }
-}
-
-/** Sends a GET request with node:http, which loads faster than `fetch`. */
-async function request(
-  url: string,
-  headers: OutgoingHttpHeaders,
-  tls: TlsIdentity | null,
-  signal: AbortSignal,
-  pool: Agent | undefined,
-): Promise<IncomingMessage> {
-  const getSecure = tls === null ? null : (await import('node:https')).get;
-  return new Promise((resolve, reject) => {
-    const call =
-      tls === null || getSecure === null
-        ? get(url, { headers, signal, agent: pool }, resolve)
-        : getSecure(url, { headers, signal, agent: pool ?? false, ...clientOptions(tls, 'agent') }, resolve);
-    call.once('error', reject);
-  });
 }

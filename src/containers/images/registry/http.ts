@@ -2,10 +2,11 @@
  * HTTP requests to registries. Redirects are followed, without credentials if they lead to another origin. Plain HTTP
  * is allowed only for this machine and configured hosts, which may also have HTTPS.
  */
-import { Agent as HttpAgent, type IncomingMessage, request as httpRequest } from 'node:http';
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { Agent as HttpAgent, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
 import { timerMs } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
+import { requestResponse } from '../../../platform/tls/http-request.js';
 import { proxyFor, routeTo } from '../../../platform/tls/proxy.js';
 
 export interface RegistryRequest {
@@ -125,17 +126,17 @@ export class RegistryHttp {
     if (isPlain ? !this.mayBePlain(url) : url.protocol !== 'https:') return Promise.reject(refused(url));
     const all: Record<string, string> = { 'user-agent': 'mete', ...headers };
     if (form !== undefined) all['content-type'] = 'application/x-www-form-urlencoded';
-    return new Promise((resolve, reject) => {
-      const method = isHead ? 'HEAD' : form === undefined ? 'GET' : 'POST';
-      const options = { method, signal, ...routeTo(url, all, isPlain ? this.http : this.https) };
-      const request = (isPlain ? httpRequest : httpsRequest)(url, options);
-      const { stallMs } = this;
-      request.setTimeout(timerMs(stallMs), () => request.destroy(new Error(`no data for ${stallMs / 1000} s`)));
-      request.on('response', resolve);
-      request.on('error', (error) => {
-        reject(signal.aborted ? (signal.reason as Error) : unreachable(url, error.message, error));
-      });
-      request.end(form?.toString());
+
+    const { stallMs } = this;
+    return requestResponse(url, {
+      method: isHead ? 'HEAD' : form === undefined ? 'GET' : 'POST',
+      signal,
+      ...routeTo(url, all, isPlain ? this.http : this.https),
+      body: form?.toString(),
+      onRequest: (sent) =>
+        sent.setTimeout(timerMs(stallMs), () => sent.destroy(new Error(`no data for ${stallMs / 1000} s`))),
+    }).catch((error: Error) => {
+      throw signal.aborted ? (signal.reason as Error) : unreachable(url, error.message, error);
     });
   }
 }
