@@ -12,7 +12,7 @@ export interface AgentExecutorJson {
   readonly role?: string;
   readonly labels?: readonly LabelJson[];
   readonly type?: string;
-  /** The user of its processes; null: that of the agent. Absent from older agents. */
+  /** The user of its processes; null: that of the agent. */
   readonly runs_as?: string | null;
   readonly tasks: readonly TaskFields[];
   readonly queued_tasks: readonly object[];

@@ -38,10 +38,10 @@ export interface HistoryTaskJson extends UsedJson {
   readonly resources: Readonly<Record<string, number>>;
   /** The task was recorded as lost before, and this is the rest of it. */
   readonly continued?: true;
-  /** How its command has ended. Both are null if it is not known, and absent from older masters. */
+  /** How its command has ended. Both are null if it is not known. */
   readonly exit_code?: number | null;
   readonly signal?: number | null;
-  /** When it was launched; for jobs by the clock of the master, unlike `start`. Absent from older masters. */
+  /** When it was launched; for jobs by the clock of the master, unlike `start`. */
   readonly launched?: number;
 }
 

@@ -33,7 +33,7 @@ export interface InstanceRecord {
   readonly signal: number | null;
   /** How many tasks it had before this one. */
   readonly restarts: number;
-  /** How many of its tasks have failed. Absent if none has, and from older masters. */
+  /** How many of its tasks have failed. Absent if none has. */
   readonly failures?: number;
   readonly task_id: string | null;
   readonly agent_id: string | null;
@@ -41,7 +41,7 @@ export interface InstanceRecord {
   readonly started: number | null;
   readonly ended: number | null;
   readonly message: string;
-  /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
+  /** The index of the instance whose failure has stopped this one with its gang. */
   readonly failed_with?: number | null;
   /** Only if they depend on its agent, as with `exclusive`; otherwise it has those of the job. */
   readonly resources?: Readonly<Record<string, number>>;
@@ -110,7 +110,7 @@ export interface JobRecord {
   /** The indices that have not started, such as `2-4,7`. If the job has ended, they never ran. */
   readonly unstarted: string;
   readonly instances: readonly InstanceRecord[];
-  /** Whether `message` is about one instance, not about the whole job. Absent from older masters. */
+  /** Whether `message` is about one instance, not about the whole job. */
   readonly instance_message?: boolean;
 }
 

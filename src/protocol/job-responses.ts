@@ -52,11 +52,11 @@ export interface JobSummary {
   /** Seconds since 1970. */
   readonly created: number;
   readonly changed: number;
-  /** Null while it is active. Absent from older masters. */
+  /** Null while it is active. */
   readonly ended?: number | null;
   /** What a user should know: why it does not run, or what happened to it. */
   readonly message: string;
-  /** Why the latest change has not taken effect, such as a rollback; else null. Absent from older masters. */
+  /** Why the latest change has not taken effect, such as a rollback; else null. */
   readonly change_failure?: string | null;
   /** Set while an instance of a service keeps crashing. Programs match `state`, so that does not say it. */
   readonly failing?: { readonly restarts: number };
@@ -64,14 +64,13 @@ export interface JobSummary {
   readonly down?: boolean;
   /** Set while a restore has lost its description. */
   readonly description_lost?: true;
-  /** These four are absent from older masters. */
   readonly priority?: number;
   /** Seconds since 1970; null if the plan has no start for it. Unless it is `promised`, it is an estimate. */
   readonly planned_start?: number | null;
   readonly promised?: boolean;
   /** Why the empty cluster could not run it; else null. It is a part of `message`, too. */
   readonly warning?: string | null;
-  /** Set if the warning is that the cluster is too small for a gang; else null. Absent from older masters. */
+  /** Set if the warning is that the cluster is too small for a gang; else null. */
   readonly shortage?: Shortage | null;
   /** Only if the warning is that the quota limit of its role is too small. */
   readonly exceeds_quota?: true;
@@ -97,7 +96,7 @@ export interface InstanceView {
   readonly agent_id: string | null;
   /** The framework of that task, if the job has inherited the task from another principal. */
   readonly framework_id?: string;
-  /** When that task began to run, and when it ended. Absent from older masters. */
+  /** When that task began to run, and when it ended. */
   readonly started?: number | null;
   readonly ended?: number | null;
   /** Whether `/services/NAME` lists it. */
@@ -106,16 +105,16 @@ export interface InstanceView {
   /** End of the backoff in seconds since 1970; null if there is none. */
   readonly retry: number | null;
   readonly message: string;
-  /** How its last command has ended. Both are null if it is not known, and absent from older masters. */
+  /** How its last command has ended. Both are null if it is not known. */
   readonly exit_code?: number | null;
   readonly signal?: number | null;
-  /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
+  /** The index of the instance whose failure has stopped this one with its gang. */
   readonly failed_with?: number | null;
   /** The revision of the job that its task runs, or has run. Absent without a task, and for archived jobs. */
   readonly revision?: number;
   /** Set while its agent is silent; `healthy` is false then. */
   readonly health_unknown?: boolean;
-  /** While an instance of a service has a task, also an unhealthy one. Absent from older masters. */
+  /** While an instance of a service has a task, also an unhealthy one. */
   readonly address?: Pick<ServiceInstance, 'hostname' | 'ports'>;
 }
 
@@ -127,7 +126,7 @@ export interface VersionView {
   readonly replaced: number | null;
   /** The fields in which it differs from the current one. */
   readonly fields: readonly string[];
-  /** The principal that submitted it, or rolled back to it. Null without authentication; absent from older masters. */
+  /** The principal that submitted it, or rolled back to it. Null without authentication. */
   readonly deployed_by?: string | null;
   /** The revision that follows in the list, and what has changed since. Absent for the oldest one. */
   readonly changed_from?: number;
@@ -210,12 +209,12 @@ export interface JobView extends JobSummary {
   readonly applied?: JobSpec;
   /** Where a rollback leads. */
   readonly previous: JobSpec | null;
-  /** The current version and the last ten before it. Absent from older masters, like `volumes`. */
+  /** The current version and the last ten before it. */
   readonly versions?: readonly VersionView[];
   readonly volumes?: readonly VolumeView[];
   /** Whether the ACLs let the client destroy these volumes. */
   readonly may_delete_volumes?: boolean;
-  /** Whether the ACLs show the client its tasks and their history. Absent from older masters. */
+  /** Whether the ACLs show the client its tasks and their history. */
   readonly may_view_tasks?: boolean;
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
@@ -226,9 +225,9 @@ export interface JobView extends JobSummary {
   readonly retry_count?: number;
   /** The last runs of a job with a schedule, the latest first. */
   readonly runs: readonly RunView[];
-  /** The field that keeps its indices from sharing tasks; null if none does. Absent from older masters. */
+  /** The field that keeps its indices from sharing tasks; null if none does. */
   readonly range_obstacle?: RangeObstacle | null;
-  /** The most indices that its next task runs. Absent from older masters. */
+  /** The most indices that its next task runs. */
   readonly range_size?: number;
 }
 

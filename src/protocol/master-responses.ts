@@ -74,10 +74,10 @@ export interface TaskJson extends TaskFields {
   readonly message?: string;
   readonly reason?: string;
   readonly source?: string;
-  /** How its command has ended. Both are null if it is not known, and absent from older masters. */
+  /** How its command has ended. Both are null if it is not known. */
   readonly exit_code?: number | null;
   readonly signal?: number | null;
-  /** When it was launched, in seconds since 1970. Absent from older masters. */
+  /** When it was launched, in seconds since 1970. */
   readonly launched?: number;
 }
 
@@ -157,7 +157,6 @@ export interface AwaitedAgentJson {
   readonly port: number;
   readonly attributes: Readonly<Record<string, string | number>>;
   readonly domain?: DomainJson;
-  /** Absent from older masters. */
   readonly resources?: ResourceMap;
   readonly deactivated?: boolean;
   readonly drain_info?: { readonly state?: string };
@@ -188,7 +187,7 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly pid: string;
   /** The compatible version of Mesos. */
   readonly version: string;
-  /** The release of mete; absent for other agents and older releases. */
+  /** The release of mete; absent for other agents. */
   readonly release?: string;
   /** Absent if it has none. */
   readonly devices?: readonly DeviceJson[];

@@ -10,7 +10,7 @@ import { LOG_FILE } from './log-folder.js';
 /** Stands for the root of the client's file system. It is not hidden: globs and web servers skip all below such a folder. */
 export const MIRROR_FOLDER = 'mete-mirror';
 
-/** Of an executor: its working directory, as a path in MIRROR_FOLDER. Agents before 0.5.0 ignore it. */
+/** Of an executor: its working directory, as a path in MIRROR_FOLDER. */
 export const WORKING_FOLDER_VARIABLE = 'METE_WORKING_FOLDER';
 
 /** Moves the fetched files to the working directory, and enters it. Links keep their paths in the sandbox valid. */

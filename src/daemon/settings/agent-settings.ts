@@ -98,8 +98,7 @@ const EXECUTORS = {
   sharedCommandExecutor: setting(
     FLAG,
     AGENT_DEFAULTS.sharedCommandExecutor,
-    'run all command tasks in one executor process; disable it until an upgrade is final, since the previous version ' +
-      'cannot recover such tasks after a downgrade',
+    'run all command tasks in one executor process',
   ),
   maxCompletedFrameworks: setting(
     COUNT,

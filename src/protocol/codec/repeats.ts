@@ -1,8 +1,7 @@
 /**
  * Repeated values, a delta encoding: in place of a field of a record, the byte 0xc1 stands for the value of that field
  * in the record with the same number that ended last before this one began. Frames with many similar messages are
- * mostly repetitions, so they are several times as short, and are written and read faster. Senders use it for peers of
- * protocol version 2.
+ * mostly repetitions, so they are several times as short, and are written and read faster.
  *
  * A short frame must not stand for gigabytes, so the size of repeated values is limited.
  */

@@ -1,6 +1,6 @@
 /**
  * A task may note its own kill in its output. The value of this label is a command for /bin/sh, which the executor runs
- * in the environment of the task before it sends SIGTERM. Older agents ignore it.
+ * in the environment of the task before it sends SIGTERM.
  */
 export const KILL_NOTICE_LABEL = 'mete.kill-notice';
 

@@ -1,6 +1,6 @@
 /**
  * Signals for commands that do not end them: a warning before the time limit and at preemption, which a label of the
- * task asks for, and a signal on request, which is the data of a framework message. Older agents ignore both.
+ * task asks for, and a signal on request, which is the data of a framework message.
  */
 import { labelValue } from './preemption-labels.js';
 import type { TaskInfo } from './task.js';

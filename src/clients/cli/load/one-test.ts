@@ -300,7 +300,7 @@ function openParts({ setup, config, sizes, master, processes, live, ...more }: T
 
 type MasterParts = Pick<LoadResult['master'], 'engine' | 'transport'>;
 
-/** The engine and the transport that the master really uses. Versions before 0.3.0 do not report them. */
+/** The engine and the transport that the master really uses. */
 async function partsOf(request: MasterClient): Promise<MasterParts> {
   const version = (await request('/version')) as { mete_engine?: string; mete_transport?: string } | null;
   return { engine: version?.mete_engine ?? 'unknown', transport: version?.mete_transport ?? 'unknown' };
