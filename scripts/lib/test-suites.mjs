@@ -72,6 +72,7 @@ export const SERVERS = [
   'e2e/early-signal',
   'e2e/failover',
   'e2e/lost-registry',
+  'e2e/members',
   'e2e/node-reference/',
   'e2e/ordinary-code',
   'e2e/file-store',

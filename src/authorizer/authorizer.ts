@@ -5,10 +5,11 @@
  * A request without a principal or object matches only rules with ANY (allowed) or NONE (forbidden). Executors
  * authenticate by a token with claims instead of a principal: they are authorized only for containers below their own.
  */
+import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import type { Acls, Entity } from './acls.js';
 import { type Action, ACTIONS, ALL_ACTIONS, type ObjectKind, ONLY_BY_RULE, RANGE } from './actions.js';
 import { rulesOf, type SourcedRule } from './rules.js';
-import { approvesMember, kindOf, type MemberKind, type Members } from './members.js';
+import { approvesMember, kindOf, type MemberKind, memberOf, type Members } from './members.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -26,8 +27,24 @@ export interface Authorizer {
   readonly approves: (subject: Subject, action: Action, object?: string, container?: string) => boolean;
   /** Present if it applies the rules of a cluster without an ACL file. */
   readonly members?: Members | undefined;
-  /** An agent's own ACLs apply too, so that they may restrict operators. */
-  readonly hasOwnAcls?: boolean | undefined;
+  /** On an agent with ACLs of its own: the authorizers of the cluster and of those, which both must approve. */
+  readonly parts?: readonly Authorizer[] | undefined;
+}
+
+export type FrameworkOwner = Pick<FrameworkInfo, 'user' | 'principal'>;
+
+/** The principal whose permissions a framework has. */
+export function subjectOf(authorizer: Authorizer | null, info: FrameworkOwner): string | null {
+  return authorizer?.members === undefined ? (info.principal ?? null) : memberOf(info);
+}
+
+export function approvesFramework(
+  authorizer: Authorizer,
+  info: FrameworkOwner,
+  action: Action,
+  object: string,
+): boolean {
+  return (authorizer.parts ?? [authorizer]).every((part) => part.approves(subjectOf(part, info), action, object));
 }
 
 /** What a principal is under the rules of members; undefined if they do not apply. */
@@ -43,7 +60,7 @@ export function isLimitedMember(authorizer: Authorizer | null, principal: string
 
 /** Whether a subject may do everything, so that what it views needs no filter. */
 export function isUnrestricted(authorizer: Authorizer, subject: Subject): boolean {
-  if (authorizer.hasOwnAcls === true || (subject !== null && typeof subject !== 'string')) return false;
+  if (authorizer.parts !== undefined || (subject !== null && typeof subject !== 'string')) return false;
   return memberKind(authorizer, subject) === 'operator';
 }
 
@@ -84,7 +101,7 @@ const EXECUTOR_ACTIONS: ReadonlySet<Action> = new Set([
 /** Allows what both authorizers allow. `one` is that of the cluster. */
 export function bothApprove(one: Authorizer, other: Authorizer): Authorizer {
   const approves: Authorizer['approves'] = (...request) => one.approves(...request) && other.approves(...request);
-  return { approves, members: one.members, hasOwnAcls: true };
+  return { approves, members: one.members, parts: [one, other] };
 }
 
 /** Whether the subject may change all that is in a role, as the members of its team may, and not only its jobs. */

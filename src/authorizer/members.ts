@@ -93,10 +93,12 @@ export function approvesMember(members: Members, principal: string | null, actio
 }
 
 /** What in a container would give a user more rights than its task user has; null if nothing does. */
-export function privilegeIn({ linuxInfo, docker, volumes = [] }: Partial<ContainerInfo> = {}): string | null {
+export function privilegeIn({ linuxInfo, rlimitInfo, docker, volumes = [] }: Partial<ContainerInfo> = {}):
+  string | null {
   const { capabilityInfo, effectiveCapabilities, boundingCapabilities, seccomp, sharePidNamespace } = linuxInfo ?? {};
   if ((capabilityInfo ?? effectiveCapabilities ?? boundingCapabilities) !== undefined) return 'capabilities';
   if (seccomp?.unconfined === true || sharePidNamespace === true) return 'a container without its isolation';
+  if ((rlimitInfo?.rlimits?.length ?? 0) > 0) return 'resource limits of processes';
   if (docker?.privileged === true || (docker?.parameters?.length ?? 0) > 0) return 'options of Docker';
   // The engine would use an image that it has pulled with the login of another.
   if (docker !== undefined && docker.forcePullImage !== true) return 'an image of Docker without force_pull_image';

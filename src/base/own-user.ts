@@ -16,11 +16,14 @@ export function accountName(): string | null {
   return orElse(() => userInfo().username, null);
 }
 
+/** The user of the work of a process whose uid has no account. */
+export const NO_ACCOUNT = 'nobody';
+
 /** A task of a task user, or without an account, has the user that replaces root, so its own tasks get that user, too. */
 export function ownUser(): string {
   const name = accountName();
   if (name !== null && isTaskLogin(name)) return 'root';
-  return name ?? (process.env['MESOS_SANDBOX'] === undefined ? 'nobody' : 'root');
+  return name ?? (process.env['MESOS_SANDBOX'] === undefined ? NO_ACCOUNT : 'root');
 }
 
 /** The user of a framework. If none is named, the master may replace the login by the principal's task user. */

@@ -16,7 +16,7 @@ import { type MasterWatch, watchAddress, watchElection } from '../platform/ha/ma
 import { pollMasters } from '../platform/ha/poll-masters.js';
 import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
 import { rejectValue } from '../platform/settings/setting.js';
-import { TASK_UIDS } from './settings/task-users.js';
+import { TASK_UID_RANGE, TASK_UIDS } from './settings/task-users.js';
 import { agentExposure, loopbackWarning } from './settings/warnings.js';
 import { domainOf } from '../protocol/messages/common.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
@@ -224,7 +224,7 @@ async function startIn(
     access: { ...access, authorizer, audit },
     onRevoked: (ids) => tls?.peers.revoke(ids),
     secretDir: secretDirOf(config, warn),
-    taskUids: taskUsersOf(config),
+    taskUids: taskUsersOf(config) ?? (config.switchUser && canSwitchUser() ? TASK_UID_RANGE : undefined),
     program: self,
     handlesSignals,
     core: coreOptions(config, executorEnvironment),

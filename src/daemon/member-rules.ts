@@ -1,23 +1,15 @@
 /** The rules that a master enforces: those of its ACL file, or else those of members (authorizer/members.ts). */
 import { type Acls, aclsOfMembers } from '../authorizer/acls.js';
-import type { Members } from '../authorizer/members.js';
 import { MeteError } from '../base/errors.js';
 import { rejectValue } from '../platform/settings/setting.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
 
 type RuleSettings = Pick<MasterConfiguration, 'acls' | 'insecure' | 'operators' | 'readers'>;
 
-const NOBODY: Members = { operators: [], readers: [] };
-
-/** `admitted`: members besides those of the flags. Undefined: everything is allowed. */
-export function aclsOf(config: RuleSettings, admitted: Members = NOBODY): Acls | undefined {
-  const { acls, insecure, operators = [], readers = [] } = config;
+/** Undefined: everything is allowed. */
+export function aclsOf({ acls, insecure, operators = [], readers = [] }: RuleSettings): Acls | undefined {
   if (acls !== undefined || (insecure && operators.length + readers.length === 0)) return acls;
-
-  return aclsOfMembers({
-    operators: [...new Set([...operators, ...admitted.operators])],
-    readers: [...new Set([...readers, ...admitted.readers])],
-  });
+  return aclsOfMembers({ operators, readers });
 }
 
 /**

@@ -18,17 +18,12 @@ test('without an ACL file the rules of members apply, unless the master is insec
   assert.deepEqual(aclsOf(configOf({}))?.members, { operators: [], readers: [] });
   assert.equal(aclsOf(configOf({ insecure: true })), undefined);
   assert.deepEqual(aclsOf(configOf({ insecure: true, operators: 'ops' }))?.members?.operators, ['ops']);
-
-  const admitted = { operators: ['ann', 'ops'], readers: ['lb'] };
-  assert.deepEqual(aclsOf(configOf({ operators: 'ops', readers: 'prometheus' }), admitted)?.members, {
-    operators: ['ops', 'ann'],
-    readers: ['prometheus', 'lb'],
-  });
+  assert.deepEqual(aclsOf(configOf({ readers: 'prometheus,lb' }))?.members?.readers, ['prometheus', 'lb']);
 });
 
 test('an ACL file keeps its meaning beside the flags for members', () => {
   const config = configOf({ acls: '{"permissive": false}', operators: 'ops' });
-  assert.equal(aclsOf(config, { operators: ['ann'], readers: [] }), config.acls);
+  assert.equal(aclsOf(config), config.acls);
   assert.match(warningsOf({ acls: '{}', operators: 'ops' }).join(), /^ignoring --operators/);
   assert.throws(() => warningsOf({ acls: '{}', readers: 'lb' }), /--readers .*does not apply with --acls/);
 });

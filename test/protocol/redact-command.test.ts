@@ -1,12 +1,15 @@
 /** What views show of commands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { redactExecutor } from '../../src/protocol/messages/redact-command.js';
-import type { ExecutorId } from '../../src/protocol/schema/schema.js';
+import { withRedactedCommand } from '../../src/protocol/messages/redact-command.js';
 
-test("the environment of the master's jobs is hidden, that of other frameworks is shown as in Mesos", () => {
-  const command = { value: 'serve', environment: { variables: [{ name: 'PASSWORD', value: 'hunter2' }] } };
-  const executor = { executorId: 'e' as ExecutorId, command };
-  assert.deepEqual(redactExecutor(executor, true).command, { value: 'serve' });
-  assert.equal(redactExecutor(executor, false), executor);
+test('the variables of a command are hidden, and so are the passwords in its URIs', () => {
+  const environment = { variables: [{ name: 'PASSWORD', value: 'hunter2' }] };
+  assert.deepEqual(withRedactedCommand({ command: { value: 'serve', environment } }), { command: { value: 'serve' } });
+
+  const uris = [{ value: 'https://ann:hunter2@example.org/a' }];
+  assert.doesNotMatch(JSON.stringify(withRedactedCommand({ command: { environment, uris } })), /hunter2/);
+
+  const plain = { command: { value: 'serve' } };
+  assert.equal(withRedactedCommand(plain), plain);
 });

@@ -41,6 +41,8 @@ export interface AgentConfig {
   readonly switchUser?: boolean;
   /** Whether the agent runs as root. Otherwise it runs jobs that name no user as its own user. */
   readonly isRoot?: boolean;
+  /** Whether it can run tasks as the task users of principals, which the work of users needs. */
+  readonly confines?: boolean;
   /** The user of tasks that would run as root without naming it; null: root. */
   readonly defaultTaskUser?: string | null;
   /** Whether such tasks have a user for each principal or role instead; null: no. */
@@ -97,6 +99,7 @@ export const AGENT_DEFAULTS = {
   isRoot: true,
   defaultTaskUser: null,
   taskUsersBy: null,
+  confines: false,
   isolates: false,
   devices: [],
   deniesDevices: false,

@@ -5,7 +5,7 @@
 import { defined } from '../../base/defined.js';
 import type { AgentExecutors, AgentFrameworks, AgentTasks } from '../../protocol/messages/agent-operator.js';
 import type { OperationRecord } from '../../protocol/messages/operator-shapes.js';
-import { redactExecutor } from '../../protocol/messages/redact-command.js';
+import { withRedactedCommand } from '../../protocol/messages/redact-command.js';
 import type { TaskMessage } from '../../protocol/messages/task.js';
 import { taskMessage } from './task-reports.js';
 import { type AgentState, allFrameworks, type Executor, type Framework, type Task } from './state.js';
@@ -19,7 +19,7 @@ export function describeFrameworks(state: AgentState): AgentFrameworks {
 export function describeExecutors(state: AgentState): AgentExecutors {
   const infos = (executors: Iterable<Executor>) =>
     [...executors].map(({ info, framework }) => {
-      return { executorInfo: { ...redactExecutor(info, framework.info.runsJobs), frameworkId: framework.id } };
+      return { executorInfo: { ...withRedactedCommand(info), frameworkId: framework.id } };
     });
   const frameworks = allFrameworks(state);
   return {

@@ -159,6 +159,7 @@ function registration(state: AgentState): AgentCall {
     resourceVersion,
     lineage: state.identity.lineage,
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
+    ...(config.confines ? { confines: true } : {}),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
     ...(state.hasDiskPressure === true ? { hasDiskPressure: true } : {}),
     ...(isAnyLost ? { workingResources: resourcesToMessages(workingResources(state)) } : {}),

@@ -2,7 +2,7 @@
  * The users of tasks that would run as root without naming it: a user of their own for each principal or role, or one
  * default user for all. ACLs call the user of one's own TASK_USER; the master chooses the first that they permit.
  */
-import { TASK_USER } from '../../base/task-user.js';
+import { TASK_USER, taskUserOf } from '../../base/task-user.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Resource } from '../../protocol/messages/common.js';
@@ -41,7 +41,7 @@ export function roleOf(
 
 /** The name of the user that belongs to a principal or role; the agent maps it to a uid. */
 export function ownUserName(by: TaskUsersBy, { principal = '', role }: TaskOwner): string {
-  return `${TASK_USER}/${by}/${by === 'role' ? role : principal}`;
+  return by === 'role' ? `${TASK_USER}/role/${role}` : taskUserOf(principal);
 }
 
 /** Whether a user belongs to the principal or role. */
@@ -70,11 +70,11 @@ export function replacementOfRoot(settings: Settings, owner: TaskOwner, chosen: 
 export function userOfGrouped(
   { user, info, framework }: GroupExecutor,
   container: ContainerInfo | undefined,
-  mayRunAs: (principal: string | null, user: string) => boolean,
+  mayRunAs: (owner: GroupExecutor['framework']['info'], user: string) => boolean,
 ): string | null {
   const isReplaced = user !== null && info.command?.user === undefined && [ROOT, ''].includes(framework.info.user);
   if (!isReplaced || info.type !== 'DEFAULT' || !hasImage(container)) return user;
-  return mayRunAs(framework.info.principal ?? null, ROOT) ? ROOT : user;
+  return mayRunAs(framework.info, ROOT) ? ROOT : user;
 }
 
 /** The user of commands that name none. The user of a framework is often only that of its scheduler's process. */

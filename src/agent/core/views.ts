@@ -154,7 +154,7 @@ export function viewContainers(state: AgentState): (JsonObject & { readonly cont
 }
 
 function viewQueuedTask({ id, info, executor }: Task): object {
-  const command = info.command && redactCommand(info.command, executor.framework.info.runsJobs);
+  const command = info.command && redactCommand(info.command);
   return {
     id,
     name: info.name,

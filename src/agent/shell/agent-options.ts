@@ -58,7 +58,7 @@ export interface AgentOptions extends AgentPlace {
   /** Authentication and authorization over HTTP and of executors; absent: everything is permitted. */
   readonly access?: AccessOptions;
   readonly limits?: Partial<TransportLimits>;
-  /** Uids for the tasks of principals or roles; `core.taskUsersBy` says of which. */
+  /** Uids for the tasks of principals or roles; `core.taskUsersBy` says which of them replace root. */
   readonly taskUids?: UidRange | undefined;
   /** Directory with the secrets that tasks may reference; absent: none. */
   readonly secretDir?: string | undefined;

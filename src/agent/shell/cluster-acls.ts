@@ -7,14 +7,17 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isObject } from '../../base/fields.js';
 import { replaceFile } from '../../base/replace-file.js';
-import { type Acls, readAcls } from '../../authorizer/acls.js';
+import { type Acls, aclsOfMembers, readAcls } from '../../authorizer/acls.js';
 import { ACTIONS } from '../../authorizer/actions.js';
 import { type Authorizer, bothApprove, createAuthorizer } from '../../authorizer/authorizer.js';
+import type { Members } from '../../authorizer/members.js';
+import { readNames } from '../../authorizer/teams.js';
 import type { LogFunction } from '../../base/core.js';
 import { readIfPresent } from '../../platform/system/files.js';
 
 const EVERYTHING: Acls = { permissive: true, lists: {} };
 const NOTHING: Acls = { permissive: false, lists: {} };
+const ONLY_LOCAL_OPERATORS = aclsOfMembers({ operators: [], readers: [] });
 
 export interface ClusterAclsOptions {
   /** Where the file is. */
@@ -23,6 +26,8 @@ export interface ClusterAclsOptions {
   readonly own?: Authorizer | null | undefined;
   /** Forbids everything until a master has said whether there are ACLs. The agent's own or stored ACLs replace that. */
   readonly awaitsMaster?: boolean;
+  /** Until a master or the stored ACLs say otherwise, each principal is a user. Absent: each may do everything. */
+  readonly isClosed?: boolean | undefined;
   readonly log: LogFunction;
 }
 
@@ -30,6 +35,10 @@ export interface ClusterAclsOptions {
 function readSent(text: string): Acls {
   const known = new Set<string>(['permissive', ...Object.values(ACTIONS).map(({ list }) => list)]);
   const json: unknown = JSON.parse(text);
+  if (isObject(json) && isObject(json['members'])) {
+    const { operators, readers } = json['members'];
+    return aclsOfMembers({ operators: readNames(operators, 'operators'), readers: readNames(readers, 'readers') });
+  }
   return readAcls(isObject(json) ? Object.fromEntries(Object.entries(json).filter(([key]) => known.has(key))) : json);
 }
 
@@ -37,29 +46,41 @@ export class ClusterAcls implements Authorizer {
   private readonly path: string;
   private text: string | null;
   private current: Authorizer;
-  private isAwaited: boolean;
+  private hasHeardMaster = false;
 
   constructor(private readonly options: ClusterAclsOptions) {
     this.path = join(options.directory, 'acls.json');
     this.text = readIfPresent(this.path);
-    this.isAwaited = options.awaitsMaster === true && this.text === null && (options.own ?? null) === null;
-    this.current = this.isAwaited ? createAuthorizer(NOTHING) : this.authorizerOf(this.text);
-    if (this.isAwaited) options.log('info', 'requests that ACLs cover are denied until the agent has registered');
+    const isAwaited = options.awaitsMaster === true && this.text === null && (options.own ?? null) === null;
+    this.current = isAwaited ? createAuthorizer(NOTHING) : this.authorizerOf(this.text);
+    if (isAwaited) options.log('info', 'requests that ACLs cover are denied until the agent has registered');
   }
 
   readonly approves: Authorizer['approves'] = (...request) => this.current.approves(...request);
 
+  get members(): Members | undefined {
+    return this.current.members;
+  }
+
+  get parts(): readonly Authorizer[] | undefined {
+    return this.current.parts;
+  }
+
   /** Applies and stores the ACLs of the master; null: it has none. */
   use(text: string | null): void {
-    if (text === this.text && !this.isAwaited) return;
-    this.isAwaited = false;
+    if (text === this.text && this.hasHeardMaster) return;
+    this.hasHeardMaster = true;
+    const isStored = text === this.text;
     const {
       path,
       options: { log },
     } = this;
     this.text = text;
     this.current = this.authorizerOf(text);
-    log('info', text === null ? 'the cluster has no ACLs' : 'using the ACLs of the cluster');
+    const rules = this.members === undefined ? 'the ACLs' : 'the operators and readers';
+    log('info', text === null ? 'the cluster has no ACLs' : `using ${rules} of the cluster`);
+    if (isStored) return;
+
     try {
       if (text === null) return rmSync(path, { force: true });
       replaceFile(path, text, { survives: 'power-failure', mode: 0o600 });
@@ -74,8 +95,9 @@ registered',
   }
 
   private authorizerOf(text: string | null): Authorizer {
-    const { own = null } = this.options;
-    const ofCluster = createAuthorizer(text === null ? EVERYTHING : this.read(text));
+    const { own = null, isClosed = false } = this.options;
+    const usual = isClosed && !this.hasHeardMaster ? ONLY_LOCAL_OPERATORS : EVERYTHING;
+    const ofCluster = createAuthorizer(text === null ? usual : this.read(text));
     return own === null ? ofCluster : bothApprove(ofCluster, own);
   }
 

@@ -2,6 +2,7 @@
  * Drives the agent's core: turns input from connections, executors and the master into events, and performs the
  * effects.
  */
+import { approvesFramework, type Authorizer } from '../../authorizer/authorizer.js';
 import { NO_AUDIT } from '../../base/audit.js';
 import { defined } from '../../base/defined.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
@@ -58,7 +59,7 @@ export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
   readonly hosts: CommandHosts;
   readonly folders: SentFolders;
   readonly secrets: TaskSecretsOptions['secrets'];
-  readonly acls: Pick<ClusterAcls, 'use' | 'approves'>;
+  readonly acls: Authorizer & Pick<ClusterAcls, 'use'>;
   readonly withKey: AgentAccess['withKey'];
   readonly store: CheckpointFiles;
   /** The checkpoint failed. Effects that depend on it, and all later ones, are not performed. */
@@ -222,7 +223,7 @@ function executorsOf(
   return new Executors({
     ...own,
     launched: audit.launched,
-    hosting: { hosts, state, link, mayRunAs: (principal, user) => acls.approves(principal, 'RUN_TASK', user) },
+    hosting: { hosts, state, link, mayRunAs: (owner, user) => approvesFramework(acls, owner, 'RUN_TASK', user) },
     containerizers,
     isolatesOnlyImages: isolation === undefined,
     workDir,

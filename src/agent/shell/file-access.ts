@@ -4,7 +4,7 @@
  * with READ_JOBS for its role.
  */
 import { posix } from 'node:path';
-import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import { type Authorizer, ruleText, type Subject } from '../../authorizer/authorizer.js';
 import { mayReadJobs, mayViewPart } from '../../authorizer/viewing.js';
 import type { Exchange } from '../../base/exchange.js';
 import type { FileEndpoint } from '../../platform/http/file-routes.js';
@@ -67,7 +67,8 @@ export function fileGuard(access: Access, where: Place): (exchange: Exchange, na
     if (mayReadPath(access.authorizer, subject, where, wanted)) return true;
 
     const acl = LOG.test(cleanPath(wanted)) ? 'access_mesos_logs' : 'access_sandboxes or read_jobs';
-    respondText(exchange, 403, `403 Forbidden. You are not authorized to read this path (ACL ${acl})`);
+    const rule = ruleText(access.authorizer, `ACL ${acl}`);
+    respondText(exchange, 403, `403 Forbidden. You are not authorized to read this path ${rule}`);
     return false;
   };
 }

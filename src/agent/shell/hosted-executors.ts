@@ -3,6 +3,7 @@
  * run in the command host (command-hosts.ts).
  */
 import { chmodSync } from 'node:fs';
+import type { FrameworkOwner } from '../../authorizer/authorizer.js';
 import { withFields } from '../../base/with-fields.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { HostedContainer, HostedProcess, NestedContainer } from '../executor/protocol/messages.js';
@@ -38,7 +39,7 @@ export interface HostedExecutorsOptions {
   /** Soft limit of open files for commands; null: inherited. */
   readonly openFiles: number | null;
   /** Whether the ACLs permit a principal to run tasks as a user. */
-  readonly mayRunAs: (principal: string | null, user: string) => boolean;
+  readonly mayRunAs: (owner: FrameworkOwner, user: string) => boolean;
   /** Opens the link between an executor and the core. */
   readonly link: (open: (handlers: LinkHandlers) => Link) => void;
   readonly started: (process: HostedProcess) => void;
@@ -221,11 +222,13 @@ export class HostedExecutors {
     const { container, command = {}, resources = [] } = task;
     const { containerizers, state, switchUser, workDir, secrets } = this.options;
     const executor = state.containers.get(containerId as ContainerId);
-    const usual = executor && userOfGrouped(executor, container, this.options.mayRunAs);
+    if (executor === undefined) throw new Error('the executor of the task has ended');
+
+    const usual = userOfGrouped(executor, container, this.options.mayRunAs);
     const user = userToRunAs(command.user ?? usual ?? undefined, switchUser);
     const nestedGroup = group && { ...group, path: `${group.path}/${nestedId.slice(containerId.length + 1)}` };
-    const resolveSecret = secrets.resolverOf(executor?.framework.info ?? {});
-    const parent = { directory: parentDirectory, resources: executor?.info.resources ?? [] };
+    const resolveSecret = secrets.resolverOf(executor.framework.info);
+    const parent = { directory: parentDirectory, resources: executor.info.resources ?? [] };
     const request = { containerId: nestedId, container, command, resources, directory, user, resolveSecret, parent };
     const containerizer = containerizerFor(containerizers, container);
     // The agent may have restarted before it answered.
@@ -234,7 +237,7 @@ export class HostedExecutors {
     await this.releaseNested(nestedId);
     try {
       const secretFiles = secrets.createFiles(request, container, resolveSecret);
-      const held = executor?.launched.get(task.taskId);
+      const held = executor.launched.get(task.taskId);
       const devices = held && devicesOfTask(state.devices, held);
       const own = { secretFiles, devices, group: nestedGroup, signal: exitSignal };
       const setup = await containerizer.prepare({ ...request, ...own });

@@ -105,6 +105,7 @@ function configOf(options: AgentOptions, port: number, workDir: string, startMs:
     advertisedIp,
     switchUser,
     isRoot: canSwitchUser(),
+    confines: switchUser && canSwitchUser() && options.taskUids !== undefined,
     isolates: options.isolation !== undefined || options.containerizers !== undefined,
     recover: options.recover === 'cleanup' ? 'cleanup' : 'reconnect',
     startMs,
@@ -189,7 +190,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     log,
   });
   const { access, withKey } = openAccess(state, { ...options.access, authorizer: acls });
-  const secrets = openSecrets(workDir.path, options.secretDir, acls.approves, containersOf(leftovers));
+  const secrets = openSecrets(workDir.path, options.secretDir, acls, containersOf(leftovers));
   const maxBytes = options.fetcherLimits?.maxCacheBytes ?? DEFAULT_LIMITS.maxCacheBytes;
   const folders = new SentFolders({ workDir: workDir.path, maxBytes, log });
   const driver = driveAgent({

@@ -2,12 +2,11 @@
  * Gives tasks their secrets. The core has only references and hidden values. Here they are resolved: for the
  * environment of executors, in the messages that bring tasks to the built-in executor, and as files.
  */
+import { approvesFramework, type Authorizer, type FrameworkOwner } from '../../authorizer/authorizer.js';
 import type { LinkId, LogFunction } from '../../base/core.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
 import { SecretFiles, secretFilesPath } from '../../containers/sandbox/secret-files.js';
 import { createSecretResolver, type ResolveSecret, type SecretResolver } from '../../containers/sandbox/secrets.js';
-import type { Access } from '../../platform/http/access.js';
-import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { mapSecrets, revealed } from '../../protocol/messages/hidden-secrets.js';
 import type { AgentCall, ExecutorEvent } from '../../protocol/messages/messages.js';
 import type { Secret } from '../../protocol/messages/secret.js';
@@ -20,17 +19,17 @@ export interface TaskSecretsOptions {
   readonly log: LogFunction;
 }
 
-/** `approves`: the authorizer of the agent. `running`: the containers that keep their files. */
+/** `running`: the containers that keep their files. */
 export function openSecrets(
   workDir: string,
   directory: string | undefined,
-  approves: Access['approves'],
+  authorizer: Authorizer,
   running: ReadonlySet<string>,
 ): TaskSecretsOptions['secrets'] {
   const files = new SecretFiles(secretFilesPath(workDir));
   files.sweep(running);
-  const mayUse = (principal: string | undefined, name: string): boolean =>
-    approves(principal ?? null, 'USE_SECRET', name);
+  const mayUse = (owner: FrameworkOwner, name: string): boolean =>
+    approvesFramework(authorizer, owner, 'USE_SECRET', name);
   return { files, resolve: createSecretResolver({ directory, mayUse }) };
 }
 
@@ -42,8 +41,8 @@ function isBuiltIn({ generated, info }: Executor): boolean {
 export class TaskSecrets {
   constructor(private readonly options: TaskSecretsOptions) {}
 
-  resolverOf({ principal }: Pick<FrameworkInfo, 'principal'>): ResolveSecret {
-    return (secret) => this.options.secrets.resolve(secret, principal);
+  resolverOf(owner: FrameworkOwner): ResolveSecret {
+    return (secret) => this.options.secrets.resolve(secret, owner);
   }
 
   /** Adds secrets to the messages for an executor. One that cannot be resolved stays a reference; its task fails. */

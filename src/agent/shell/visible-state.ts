@@ -2,7 +2,7 @@
  * Filters the state of an agent by authorization, so that views need no checks: frameworks, executors, tasks and
  * containers by the users they run as. Facts: `ObjectApprovers` in the handlers of Mesos' agent.
  */
-import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import { type Authorizer, isUnrestricted, type Subject } from '../../authorizer/authorizer.js';
 import { mayReadJobs, mayViewFramework, mayViewPart, type ViewAction } from '../../authorizer/viewing.js';
 import type { AgentState, Executor, Framework, Task } from '../core/state.js';
 
@@ -18,9 +18,9 @@ function userOfTask({ info, executor }: Task): string {
   return info.command?.user ?? info.executor?.command?.user ?? executor.framework.info.user;
 }
 
-/** The state visible to `subject`; unchanged without ACLs. */
+/** The state visible to `subject`; unchanged if it may do everything. */
 export function visibleState(state: AgentState, authorizer: Authorizer | null, subject: Subject): AgentState {
-  if (authorizer === null) return state;
+  if (authorizer === null || isUnrestricted(authorizer, subject)) return state;
   const sees = (action: ViewAction, executor: Executor, user = userOf(executor)): boolean =>
     mayViewPart(authorizer, subject, action, executor.framework.info, user) ||
     mayReadJobs(authorizer, subject, executor.framework.info, roleOf(executor));

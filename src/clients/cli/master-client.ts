@@ -171,7 +171,7 @@ function accessDenied(
       .replace(/^403 Forbidden[.:]\s*/, '')
       .slice(0, 500),
   );
-  const reason = given === '' ? `its ACLs do not permit ${action}` : given;
+  const reason = given === '' ? `it does not permit ${action} (see mete permissions)` : given;
   const isAnonymous = credential === null && tls?.material.identity == null;
   const needsPrincipal =
     isAnonymous && (given === '' || facts.kind === 'ACL_DENIED' || facts.kind === 'PRINCIPAL_REQUIRED');

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { invalid, type MeteError } from '../../base/errors.js';
-import { accountName, isTaskLogin } from '../../base/own-user.js';
+import { accountName, isTaskLogin, NO_ACCOUNT } from '../../base/own-user.js';
 import { readOrEmpty } from '../../platform/system/files.js';
 
 /** A user with uid, primary gid, all gids, and home directory. */
@@ -129,6 +129,8 @@ export function canSwitchUser(): boolean {
 export function userToRunAs(name: string | undefined, switchUser: boolean): User | null {
   if (name === undefined || !switchUser) return null;
   if (name === currentUser()) return null;
+  // Clients under the same uid have no other name for it.
+  if (name === NO_ACCOUNT && !canSwitchUser() && accountName() === null) return null;
   const user = findUser(name);
   if (canSwitchUser()) return user;
   const hint = 'run the agent as root, or set --switch-user=false';

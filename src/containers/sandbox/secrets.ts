@@ -4,15 +4,18 @@
  */
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { contentOf, SECRET_NAME, SECRET_NAME_HINT } from '../../protocol/messages/hidden-secrets.js';
 import type { Secret } from '../../protocol/messages/secret.js';
 import { findOnHost, readOnHost } from '../processes/host-files.js';
 
+type Owner = Pick<FrameworkInfo, 'user' | 'principal'>;
+
 /**
- * Returns the content of a secret for a framework with this principal. Throws MeteError NOT_AVAILABLE; its text names
+ * Returns the content of a secret for a framework; absent: for an operator's container. Throws MeteError NOT_AVAILABLE; its text names
  * the secret and never contains it.
  */
-export type SecretResolver = (secret: Secret, principal?: string) => Uint8Array;
+export type SecretResolver = (secret: Secret, owner?: Owner) => Uint8Array;
 
 /** The same for the framework of a container. */
 export type ResolveSecret = (secret: Secret) => Uint8Array;
@@ -46,11 +49,11 @@ function readSecretFile(directory: string, name: string): Uint8Array {
 export interface SecretResolverOptions {
   /** Undefined: only secrets that contain their value are supported. */
   readonly directory: string | undefined;
-  readonly mayUse: (principal: string | undefined, name: string) => boolean;
+  readonly mayUse: (owner: Owner, name: string) => boolean;
 }
 
 export function createSecretResolver({ directory, mayUse }: SecretResolverOptions): SecretResolver {
-  return (secret, principal) => {
+  return (secret, owner = { user: '' }) => {
     const { reference } = secret;
     if (reference === undefined) {
       const content = contentOf(secret);
@@ -63,9 +66,9 @@ export function createSecretResolver({ directory, mayUse }: SecretResolverOption
       throw unavailable(full, 'this agent has no secrets', 'start the agent with --secret-dir DIRECTORY');
     }
     if (!SECRET_NAME.test(full)) throw unavailable(full, 'invalid name', SECRET_NAME_HINT);
-    if (!mayUse(principal, full)) {
-      const hint = 'allow it in the list use_secrets of --acls, on the master and on the agent';
-      throw unavailable(full, `the principal ${principal ?? 'of the framework'} may not use it`, hint);
+    if (!mayUse(owner, full)) {
+      const hint = 'name it in --operators, or allow it in the list use_secrets of --acls, on master and agent';
+      throw unavailable(full, `the principal ${owner.principal ?? 'of the framework'} may not use it`, hint);
     }
     return readSecretFile(directory, full);
   };

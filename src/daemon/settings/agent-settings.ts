@@ -87,7 +87,7 @@ const EXECUTORS = {
   taskUsers: optional(
     TASK_USERS,
     'uids for the same tasks: each principal gets one, or with role: each role, so that they cannot access the ' +
-      `processes and files of others; for example ${TASK_UIDS} (requires root)`,
+      `processes and files of others (requires root); default: only the work of users gets one, from ${TASK_UIDS}`,
   ),
   httpCommandExecutor: setting(
     FLAG,

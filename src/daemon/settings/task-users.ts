@@ -8,7 +8,9 @@ export interface TaskUserRange {
 }
 
 /** A range that systemd and Linux distributions leave free; user namespaces usually contain it. */
-export const TASK_UIDS = '60578-61183';
+export const TASK_UID_RANGE = { first: 60578, last: 61183 } as const;
+
+export const TASK_UIDS = `${TASK_UID_RANGE.first}-${TASK_UID_RANGE.last}`;
 
 /** Smaller uids belong to the system. */
 const LEAST = 1000;

@@ -3,6 +3,7 @@
  * they had when they registered. The driver of the controllers polls this, and passes changes on as `AgentsChanged`.
  */
 import type { Agent, MasterState } from '../../master/core/state.js';
+import { withConfining } from '../../protocol/messages/confining-attribute.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
@@ -58,6 +59,11 @@ export interface AgentList {
 
 interface Seen extends Pick<Agent, 'link' | 'checkpointed'> {
   readonly facts: AgentFacts;
+}
+
+/** The registry does not say whether an agent can switch users, so one that is away counts as such an agent. */
+function asConfining(info: Agent['info']): Agent['info'] {
+  return { ...info, attributes: withConfining(info.attributes) };
 }
 
 function factsOf({ hostname, attributes = [] }: Agent['info'], known: Partial<AgentFacts>): AgentFacts {
@@ -123,7 +129,7 @@ export function watchAgents(
 
       isChanged = true;
       const volumes = volumeIdsIn(checkpointed);
-      const facts = factsOf(agent.info, {
+      const facts = factsOf(agent.confines ? asConfining(agent.info) : agent.info, {
         status,
         isDrained,
         isConnected: link !== null,
@@ -142,14 +148,18 @@ export function watchAgents(
     }
     if (findings !== null && updateFindings(findings, master, silentMs, isOverdue)) isChanged = true;
     if (!isChanged) return null;
-    const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, { isLost: areAbsentLost })]));
+    const listed = new Map(
+      [...recoveredAgents].map(([id, info]) => [id, factsOf(asConfining(info), { isLost: areAbsentLost })]),
+    );
     for (const [id, { facts }] of seen) {
       if (agents.has(id)) listed.set(id, facts);
       else seen.delete(id);
     }
     return {
       agents: listed,
-      unreachable: new Map([...unreachableInfos].filter(([id]) => !draining.has(id))),
+      unreachable: new Map(
+        [...unreachableInfos].flatMap(([id, info]) => (draining.has(id) ? [] : [[id, asConfining(info)]])),
+      ),
       gone: new Set(goneAgents.keys()),
       outage: new Map(outage.agents),
       expired: new Set(outage.expired),

@@ -3,6 +3,7 @@ import { cached } from '../../base/cached.js';
 import { utf8Length } from '../../base/utf8.js';
 import { commandTaskOf } from '../../framework/task/core/task-info.js';
 import { needsOf, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
+import { confinementOf } from '../../protocol/messages/confining-attribute.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { siblingOf } from '../../protocol/messages/indexed-tasks.js';
@@ -43,7 +44,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   if (portsOf(spec).length > 0) own[PORTS_LABEL.key] = PORTS_LABEL.value;
 
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.
-  const labelled = Object.assign({}, spec, {
+  const labelled = Object.assign({}, spec, confinementOf(spec), {
     ports: portsOf(spec),
     hasOnlyAddedPorts: (spec.ports ?? []).length === 0,
     hasDefaultMem: (resources?.['mem'] ?? spec.tasks?.resources?.['mem']) === undefined,

@@ -84,7 +84,7 @@ export class QueueView {
 
     if (unmet !== null) {
       const { room } = unmet;
-      const text = `it ${unmetText(unmet, agents.size)}`;
+      const text = `it ${unmetText(unmet, this.master)}`;
       if (room === 0) return { text: `no agent can run it: ${text}` };
       return request.near === undefined ? { text, shortage: { limit: 'cluster', room } } : { text };
     }

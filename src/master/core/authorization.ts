@@ -13,6 +13,7 @@ import {
   isLimitedMember,
   managesRole,
   ruleText,
+  subjectOf,
 } from '../../authorizer/authorizer.js';
 import { memberOf, nameInAcls, privilegeIn } from '../../authorizer/members.js';
 import { asLists } from '../../authorizer/rules.js';
@@ -21,6 +22,7 @@ import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { hasImage } from '../../protocol/container-images.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';
+import { UNCONFINED_TEXT } from '../../protocol/messages/confining-attribute.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import { type Reservation, type Resource, resource as resourceSchema } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
@@ -100,14 +102,16 @@ export function isPermittedByTeam(
   return roles.every((role) => managesRole(authorizer, principal, role));
 }
 
-/** The principal whose permissions a framework has. */
-export function subjectOf(authorizer: Authorizer | null, info: FrameworkInfo): string | null {
-  return authorizer?.members === undefined ? (info.principal ?? null) : memberOf(info);
-}
-
 /** Whether a framework may launch anything: the rules of members apply, and it belongs to an operator or runs jobs. */
 function launchesFreely(authorizer: Authorizer, { user }: FrameworkInfo): boolean {
   return authorizer.members !== undefined && !isTaskUserOfPrincipal(user);
+}
+
+const UNCONFINED = `The task cannot run on this agent: ${UNCONFINED_TEXT}`;
+
+/** Such an agent is not offered for this user, but it may have returned with other settings since its offer. */
+function cannotConfine({ members }: Authorizer, { confines }: Agent, user: string): boolean {
+  return !confines && members !== undefined && isTaskUserOfPrincipal(user);
 }
 
 function mayRunAs(authorizer: Authorizer, info: FrameworkInfo, user: string): boolean {
@@ -229,7 +233,10 @@ function taskRefusal(state: MasterState, framework: Framework, task: TaskInfo): 
 /** Why a framework is not authorized to launch a task, in Mesos' words. */
 export function launchRefusal(state: MasterState, framework: Framework, agent: Agent, task: TaskInfo): Refusal {
   const { authorizer } = state;
-  if (authorizer === null || launchesFreely(authorizer, framework.info)) return null;
+  if (authorizer === null) return null;
+  if (cannotConfine(authorizer, agent, userOfTask(task, framework.info))) return UNCONFINED;
+  if (launchesFreely(authorizer, framework.info)) return null;
+
   const info = infoOn(state, framework, agent, task);
   const user = userOfTask(task, info);
   if (mayRunAs(authorizer, info, user)) return taskRefusal(state, framework, task);
@@ -250,7 +257,10 @@ export function groupRefusal(
   executor: ExecutorInfo,
 ): Refusal {
   const { authorizer } = state;
-  if (authorizer === null || launchesFreely(authorizer, framework.info)) return null;
+  if (authorizer === null) return null;
+  if (cannotConfine(authorizer, agent, framework.info.user)) return UNCONFINED;
+  if (launchesFreely(authorizer, framework.info)) return null;
+
   const { executorId, command } = executor;
   const info = infoOn(state, framework, agent);
   const executorUser = command?.user ?? info.user;

@@ -6,7 +6,7 @@ import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { Registry } from '../../protocol/stored/registry.js';
 import type { MasterState } from './state.js';
 
-const GENERATED_ID = /^[0-9a-f-]{36}-S?(\d{1,12})$/;
+const GENERATED_ID = /^[0-9a-f-]{36}(?:-u[0-9a-f]+)?-S?(\d{1,12})$/;
 
 function numberAfter(id: string): number {
   return Number(GENERATED_ID.exec(id)?.[1] ?? -1) + 1;

@@ -152,6 +152,8 @@ export interface Agent {
   resourceVersion: string | undefined;
   /** The Unix users that this agent substitutes for root as a task's default user, in order of preference. */
   defaultUsers: readonly string[];
+  /** Whether the agent can run tasks as the task users of principals. Otherwise it runs only the work of operators. */
+  confines: boolean;
   /** Whether the agent's disk is nearly full. The agent is then not active. */
   hasDiskPressure: boolean;
   /** Whether only its disk keeps it inactive. It is then offered for instances that can run nowhere else. */

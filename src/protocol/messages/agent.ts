@@ -31,6 +31,7 @@ const capabilities = optional(list(text('Name.'), 'Capabilities of the agent; un
 const defaultUsers = optional(
   list(text('Name.'), 'Users that may run tasks that would run as root without naming it, the best first.'),
 );
+const confines = since(11, optional(flag('It can run tasks as the task users of principals.')));
 const defaultUser = optional(text('The one of these users that the ACLs permit; absent: the first.'));
 const advertisedIp = optional(text('Address of the agent, if it was set; absent: that of the connection.'));
 const agentKey = optional(
@@ -122,6 +123,7 @@ export const AGENT_CALLS = {
     checkpointedResources: optional(resourceList),
     resourceVersion,
     defaultUsers,
+    confines,
     advertisedIp,
     agentKey,
     workingResources,
@@ -144,6 +146,7 @@ export const AGENT_CALLS = {
     isRenamed: optional(flag('Its hostname has changed since its last registration.')),
     hasAllTasks: since(11, optional(flag('It reports every task that it has got and whose end is not acknowledged.'))),
     defaultUsers,
+    confines,
     advertisedIp,
     agentKey,
     workingResources,

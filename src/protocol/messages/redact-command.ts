@@ -1,24 +1,22 @@
 /**
- * Hides parts of commands and executors before they are displayed: the passwords and contents in URIs, and the
- * environment of the master's jobs, which only those who may change a job can see.
+ * Hides parts of commands before they are displayed: their variables, and the passwords and contents in their URIs.
+ * Programs commonly get their credentials in both.
  */
 import { displayUri } from '../../base/url-passwords.js';
 import type { CommandInfo } from './common.js';
-import type { ExecutorInfo } from './task.js';
 
-export function redactCommand(command: CommandInfo, runsJobs = false): CommandInfo {
-  if (runsJobs) {
-    const { environment: _environment, ...shown } = command;
-    return redactCommand(shown);
-  }
+export function redactCommand(command: CommandInfo): CommandInfo {
+  const { environment, ...shown } = command;
   const { uris } = command;
-  if (uris === undefined || !uris.some(({ value }) => value.includes('@') || value.startsWith('data:'))) return command;
-  return { ...command, uris: uris.map((uri) => ({ ...uri, value: displayUri(uri.value) })) };
+  const hasSecrets = uris?.some(({ value }) => value.includes('@') || value.startsWith('data:')) === true;
+  if (hasSecrets) return { ...shown, uris: uris.map((uri) => ({ ...uri, value: displayUri(uri.value) })) };
+  return environment === undefined ? command : shown;
 }
 
-export function redactExecutor(info: ExecutorInfo, runsJobs = false): ExecutorInfo {
+/** An executor or a health check, with its command redacted. */
+export function withRedactedCommand<T extends { readonly command?: CommandInfo }>(info: T): T {
   const { command } = info;
   if (command === undefined) return info;
-  const shown = redactCommand(command, runsJobs);
+  const shown = redactCommand(command);
   return shown === command ? info : { ...info, command: shown };
 }

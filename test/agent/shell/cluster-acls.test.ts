@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { ClusterAcls } from '../../../src/agent/shell/cluster-acls.js';
-import { readAcls } from '../../../src/authorizer/acls.js';
-import { type Authorizer, createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import { aclsOfMembers, aclsToJson, readAcls } from '../../../src/authorizer/acls.js';
+import { approvesFramework, type Authorizer, createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import { taskUserOf } from '../../../src/base/task-user.js';
 
 const NOBODY = { principals: { type: 'ANY' }, users: { values: ['nobody'] } };
 const onlyNobody = JSON.stringify({ run_tasks: [NOBODY], permissive: false });
@@ -65,4 +66,28 @@ test('both the ACLs of the cluster and those of the agent must permit an action'
   assert.deepEqual(mayRun(acls), [false, true]);
   acls.use(onlyNobody);
   assert.deepEqual(mayRun(acls), [false, false]);
+});
+
+test('a closed agent takes every principal for a user, until its master names the operators', (t) => {
+  const { directory } = opener(t);
+  const open = (): ClusterAcls => new ClusterAcls({ directory, isClosed: true, log: () => undefined });
+  const viewers = ({ approves }: Authorizer): boolean[] =>
+    [null, 'ops', 'ann'].map((one) => approves(one, 'VIEW_FLAGS'));
+  const acls = open();
+  assert.deepEqual(viewers(acls), [true, false, false]);
+
+  acls.use(JSON.stringify(aclsToJson(aclsOfMembers({ operators: ['ops'], readers: [] }))));
+  for (const one of [acls, open()]) assert.deepEqual(viewers(one), [true, true, false]);
+});
+
+test("a framework's secrets need its owner's right in the cluster, and its principal's in the agent's own ACLs", (t) => {
+  const own = readAcls({ use_secrets: [{ principals: { values: ['guest'] }, secrets: { type: 'NONE' } }] });
+  const acls = opener(t).open(createAuthorizer(own));
+  acls.use(JSON.stringify(aclsToJson(aclsOfMembers({ operators: [], readers: [] }))));
+  const mayUse = (user: string, principal: string): boolean =>
+    approvesFramework(acls, { user, principal }, 'USE_SECRET', 'db');
+  assert.deepEqual(
+    [mayUse('root', 'ann'), mayUse(taskUserOf('ann'), 'ann'), mayUse('root', 'guest')],
+    [true, false, false],
+  );
 });

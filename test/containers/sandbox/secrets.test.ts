@@ -31,19 +31,25 @@ const reference = (name: string, key?: string): Secret => ({
 });
 const resolve = createSecretResolver({
   directory: join(root, 'store'),
-  mayUse: (principal, name) => principal !== 'guest' || !name.startsWith('db/'),
+  mayUse: ({ principal }, name) => principal !== 'guest' || !name.startsWith('db/'),
 });
 
 test('[B96] a reference names a file, or a key in a directory', () => {
-  assert.equal(Buffer.from(resolve(reference('db', 'password'), 'jobs')).toString(), 'p4ss\n');
-  assert.throws(() => resolve(reference('db'), 'jobs'), /is not a file/);
-  assert.throws(() => resolve(reference('none'), 'jobs'), /secret "none": this agent does not have it/);
+  assert.equal(Buffer.from(resolve(reference('db', 'password'), { user: '', principal: 'jobs' })).toString(), 'p4ss\n');
+  assert.throws(() => resolve(reference('db'), { user: '', principal: 'jobs' }), /is not a file/);
+  assert.throws(
+    () => resolve(reference('none'), { user: '', principal: 'jobs' }),
+    /secret "none": this agent does not have it/,
+  );
   for (const name of ['../outside', '/etc/passwd', 'db/../../outside', '.', '']) {
-    assert.throws(() => resolve(reference(name), 'jobs'), /invalid name/, name);
+    assert.throws(() => resolve(reference(name), { user: '', principal: 'jobs' }), /invalid name/, name);
   }
-  assert.throws(() => resolve(reference('db', 'password'), 'guest'), /the principal guest may not use it.*use_secrets/);
+  assert.throws(
+    () => resolve(reference('db', 'password'), { user: '', principal: 'guest' }),
+    /the principal guest may not use it.*use_secrets/,
+  );
   const without = createSecretResolver({ directory: undefined, mayUse: () => true });
-  assert.throws(() => without(reference('db'), 'jobs'), /--secret-dir/);
+  assert.throws(() => without(reference('db'), { user: '', principal: 'jobs' }), /--secret-dir/);
 });
 
 test('[B96] a variable has the secret without its final newline', () => {

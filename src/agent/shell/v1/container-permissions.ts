@@ -4,7 +4,13 @@
  * may only use containers below its own, as its own user or one of its tasks.
  */
 import { ACTIONS, INSTEAD } from '../../../authorizer/actions.js';
-import { managesRole } from '../../../authorizer/authorizer.js';
+import {
+  approvesFramework,
+  type FrameworkOwner,
+  isLimitedMember,
+  managesRole,
+} from '../../../authorizer/authorizer.js';
+import { memberOf, privilegeIn } from '../../../authorizer/members.js';
 import { aclDenial, type Rejection } from '../../../base/error-facts.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import { canSwitchUser, currentUser } from '../../../containers/launch/users.js';
@@ -55,6 +61,9 @@ function nameFor(subject: Subject, role: string, user: string): string {
  * principal that may run as root does not, because its other tasks may hold an operator's credentials.
  */
 function nameIn(access: Access, subject: Subject, parent: ParentContainer, user: string): string {
+  // The rules of members know each task user by its name.
+  if (typeof subject === 'string' && isLimitedMember(access.authorizer, subject)) return user;
+
   const role = roleOfExecutor(parent);
   const { principal } = parent.framework.info;
   const isOfColleague =
@@ -80,6 +89,14 @@ function approvesParent(
 
 function isExecutor(subject: Subject): boolean {
   return subject !== null && typeof subject === 'object';
+}
+
+/** Whether the rules of members limit a subject; an executor is limited like the owner of its framework. */
+function actsAsUser({ authorizer }: Access, subject: Subject, { framework }: ParentContainer): boolean {
+  return isLimitedMember(
+    authorizer,
+    subject !== null && typeof subject === 'object' ? memberOf(framework.info) : subject,
+  );
 }
 
 /** The users of an executor and its tasks. */
@@ -131,7 +148,8 @@ export function userOfNested(
   { command, containerId: { parent } }: OperatorLaunch,
 ): string {
   const task = taskIn(executor, parent!.value)?.info;
-  const mayRunAs = (principal: string | null, user: string): boolean => access.approves(principal, 'RUN_TASK', user);
+  const mayRunAs = (owner: FrameworkOwner, user: string): boolean =>
+    access.authorizer === null || approvesFramework(access.authorizer, owner, 'RUN_TASK', user);
   const usual = userOfGrouped(executor, task?.container, mayRunAs);
   return command?.user ?? task?.command?.user ?? usual ?? userOf(executor);
 }
@@ -150,17 +168,22 @@ export function nestedRefusal(
     return { message: `the executor has no task of the user ${runsAs}` };
   }
   if (!approvesParent(access, subject, action, executor, containerId)) {
-    return isExecutor(subject) ? OWN_ONLY : denialOf(action);
+    return isExecutor(subject) ? OWN_ONLY : denialOf(access, action);
   }
+  const privilege = actsAsUser(access, subject, executor) ? privilegeIn(launch.container) : null;
+  if (privilege !== null) return { message: `only operators may use ${privilege}` };
+
   const role = roleOfExecutor(executor);
   if (!access.approves(subject, `${action}_AS_USER`, nameIn(access, subject, executor, runsAs), containerId)) {
-    return denialOf(`${action}_AS_USER`, `the user ${runsAs}`);
+    return denialOf(access, `${action}_AS_USER`, `the user ${runsAs}`);
   }
-  return access.approves(subject, 'RUN_COMMAND', role, containerId) ? null : denialOf('RUN_COMMAND', role);
+  return access.approves(subject, 'RUN_COMMAND', role, containerId) ? null : denialOf(access, 'RUN_COMMAND', role);
 }
 
-function denialOf(action: Action, object?: string): Rejection {
-  const message = object === undefined ? listFor(action) : `${listFor(action)} for ${object}`;
+function denialOf({ authorizer }: Access, action: Action, object?: string): Rejection {
+  const isOfMembers = authorizer?.members !== undefined && authorizer.parts === undefined;
+  const needed = isOfMembers ? 'it needs the rights of an operator' : listFor(action);
+  const message = object === undefined ? needed : `${needed} for ${object}`;
   return aclDenial(message, ACTIONS[action].list);
 }
 
@@ -182,8 +205,8 @@ export function standaloneUser(config: ResolvedConfig, access: Access, subject: 
 /** A standalone container belongs to no role, so it needs permission for every role. */
 export function standaloneRefusal(access: Access, subject: Subject, user: string): Rejection | null {
   if (isExecutor(subject)) return OWN_ONLY;
-  if (!access.approves(subject, 'LAUNCH_STANDALONE_CONTAINER')) return denialOf('LAUNCH_STANDALONE_CONTAINER');
+  if (!access.approves(subject, 'LAUNCH_STANDALONE_CONTAINER')) return denialOf(access, 'LAUNCH_STANDALONE_CONTAINER');
   const runsAs = nameFor(subject, ANY_ROLE, user);
-  if (!access.approves(subject, 'RUN_TASK', runsAs)) return denialOf('RUN_TASK', user);
-  return access.approves(subject, 'RUN_COMMAND') ? null : denialOf('RUN_COMMAND', 'ANY role');
+  if (!access.approves(subject, 'RUN_TASK', runsAs)) return denialOf(access, 'RUN_TASK', user);
+  return access.approves(subject, 'RUN_COMMAND') ? null : denialOf(access, 'RUN_COMMAND', 'ANY role');
 }

@@ -7,6 +7,7 @@
 import { withFields } from '../../../base/with-fields.js';
 import type { LinkId } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
+import { withConfining } from '../../../protocol/messages/confining-attribute.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -107,6 +108,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     checkpointed,
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],
+    confines: call.confines ?? false,
     hasDiskPressure: call.hasDiskPressure ?? false,
     isLastResort: false,
     rejectsTasks: false,
@@ -130,7 +132,7 @@ export function allocatorAgent(agent: Agent): AllocatorAgent {
   return {
     total: agent.total,
     hostname,
-    attributes: attributesFromMessages(attributes),
+    attributes: attributesFromMessages(agent.confines ? withConfining(attributes) : attributes),
     capabilities: [...agent.capabilities],
     domain: fault === undefined ? null : { region: fault.region.name, zone: fault.zone.name },
   };

@@ -303,6 +303,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;
   agent.defaultUsers = call.defaultUsers ?? [];
+  agent.confines = call.confines ?? false;
   agent.reregisteredMs = state.nowMs;
   agent.offerFields = null;
   state.allocator.updateAgent(agent.id, allocatorAgent(agent));

@@ -31,6 +31,7 @@ import type { Agent, Framework, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
+import { confinedConstraints } from './confinement.js';
 import { linkJobFrameworks } from './job-frameworks.js';
 import { keepRemoved } from './removed.js';
 import { noteFrameworkId } from '../id-numbers.js';
@@ -61,15 +62,15 @@ export function allocatorUpdate(frameworkInfo: FrameworkInfo, options: Framework
     capabilities: (frameworkInfo.capabilities ?? []).map((capability) => capability.type),
     suppressedRoles: options.suppressedRoles,
     offerFilters: Object.fromEntries(offerFilters),
-    offerConstraints: constraintsJson(options.offerConstraints),
+    offerConstraints: constraintsJson(confinedConstraints(frameworkInfo, options.offerConstraints)),
     demand: 'unchanged',
   };
 }
 
-/** Generates a framework id: `<master>-0000`. */
-export function newFrameworkId(state: MasterState): FrameworkId {
+/** Generates a framework id: `<master>-0000`, with the tag of a user before the number. */
+export function newFrameworkId(state: MasterState, ownerTag = ''): FrameworkId {
   const number = String(state.nextFramework++).padStart(4, '0');
-  return `${state.settings.masterInfo.id}-${number}` as FrameworkId;
+  return `${state.settings.masterInfo.id}${ownerTag}-${number}` as FrameworkId;
 }
 
 /** Creates the record of a framework, without adding it to the master's state. */

@@ -25,6 +25,6 @@ export function isRemovedFramework(state: MasterState, id: FrameworkId): boolean
   // framework, the framework was removed.
   const prefix = `${state.settings.masterInfo.id}-`;
   if (!id.startsWith(prefix)) return false;
-  const rest = id.slice(prefix.length);
+  const rest = id.slice(prefix.length).replace(/^u[0-9a-f]+-/, '');
   return /^\d{4,}$/.test(rest) && Number(rest) < state.nextFramework;
 }

@@ -6,12 +6,13 @@ import {
   demandFromMessage,
 } from '../../../allocator/demand/demand-message.js';
 import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
+import { subjectOf } from '../../../authorizer/authorizer.js';
 import type { Rejection } from '../../../base/error-facts.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { priorityRefusal, subjectOf } from '../authorization.js';
+import { priorityRefusal } from '../authorization.js';
 import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
 import { refusalOf } from '../validation/index.js';

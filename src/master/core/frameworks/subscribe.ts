@@ -3,7 +3,7 @@
  * another connection takes over; the previous connection gets the error "Framework failed over".
  */
 import { defined } from '../../../base/defined.js';
-import { plainRejection, type Rejection } from '../../../base/error-facts.js';
+import { aclDenial, plainRejection, type Rejection } from '../../../base/error-facts.js';
 import { taskUserOf } from '../../../base/task-user.js';
 import { withFields } from '../../../base/with-fields.js';
 import { nameOfOutsider } from '../../../protocol/job-identity.js';
@@ -12,6 +12,7 @@ import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { hasUnacknowledgedStarts } from '../../../protocol/messages/unacknowledged-starts.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
+import { ownerTagOf } from './confinement.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
 import {
@@ -67,6 +68,16 @@ function admissionRefusal(state: MasterState, { frameworkInfo }: Subscription): 
   return isRemoved ? { message, facts: { kind: 'FRAMEWORK_REMOVED' } } : { message };
 }
 
+/** Why a user may not subscribe with the id in its FrameworkInfo. */
+function foreignIdRefusal(state: MasterState, link: LinkRecord, frameworkInfo: FrameworkInfo): Rejection | null {
+  const { id = '' } = frameworkInfo;
+  const principal = confinedPrincipalOf(state, link);
+  if (principal === null || id === '' || id.includes(`${ownerTagOf(frameworkInfo)}-`)) return null;
+
+  const message = `Framework ${id} was not registered by the user ${principal}; only operators may subscribe as it`;
+  return aclDenial(message, 'register_frameworks', principal);
+}
+
 /** Validates suppressed roles, offer constraints and offer filters. */
 function optionsRefusal({ allocator }: MasterState, call: Subscription): string | null {
   const { frameworkInfo, suppressedRoles, offerConstraints } = call;
@@ -114,6 +125,7 @@ export function subscribe(
     admissionRefusal(state, call) ??
     identity ??
     frameworkUserRefusal(state, link, frameworkInfo) ??
+    foreignIdRefusal(state, link, frameworkInfo) ??
     plainRejection(optionsRefusal(state, call)) ??
     validateDemand(state, frameworkInfo, roles, call) ??
     registrationRefusal(state, frameworkInfo, link);
@@ -163,7 +175,7 @@ function subscribeNew(
     toFramework(framework, subscribedEvent(state, framework), effects);
     return;
   }
-  const id = newFrameworkId(state);
+  const id = newFrameworkId(state, ownerTagOf(call.frameworkInfo));
   const framework = addFramework(state, withFields(call.frameworkInfo, { id }), optionsOf(call), link.id);
   framework.counters.calls.SUBSCRIBE++;
   startDemand(state, framework, call, effects);

@@ -5,12 +5,15 @@
  */
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
+import { UNCONFINED_TEXT } from '../../../protocol/messages/confining-attribute.js';
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { modelKey } from '../../../resources/devices.js';
 import { standardNameFor } from '../../../resources/usual-names.js';
 import type { MasterEffect } from '../events.js';
 import { info, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { agentsText, amountText, bareAmountText, cutName } from '../views/why/text.js';
+import { isConfined } from './confinement.js';
 import { checkContentionSoon } from './contention.js';
 
 /** The minimum time between two checks, even if they are for different frameworks. */
@@ -67,7 +70,7 @@ function reportUnmet(state: MasterState, framework: Framework, effects: MasterEf
     return unmet.map((one) => ({
       role,
       request: one.index,
-      message: unmetText(one, state.agents.size),
+      message: unmetText(one, state, framework.info),
       ...unknownResources(one),
     }));
   });
@@ -90,10 +93,12 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 /** Why no agent can meet a request, as a sentence without subject: `needs 64 cpus; the largest agent has 16`. */
 export function unmetText(
   { request, agents, most, room: capacity, lacksNear }: UnmetRequest,
-  allAgents: number,
+  state: MasterState,
+  info: FrameworkInfo | null = null,
 ): string {
+  const allAgents = state.agents.size;
   if (allAgents === 0) return 'needs an agent, and none is registered';
-  if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
+  if (agents === 0) return exclusionText(request, state, info);
   const { resources, count, near } = request;
   const suitable = agents < allAgents ? 'suitable ' : '';
   if (near !== undefined && lacksNear) return `needs the attribute ${cutName(near)}, which no ${suitable}agent has`;
@@ -109,6 +114,13 @@ export function unmetText(
   if (capacity === 0) return `needs ${needsText(request)}; no ${suitable}agent${placed} has all of it`;
   const where = near === undefined ? 'the whole cluster' : `agents with the same ${cutName(near)}`;
   return `needs ${count} tasks at the same time; ${where} can run ${capacity}`;
+}
+
+function exclusionText(request: DemandRequest, { agents }: MasterState, info: FrameworkInfo | null): string {
+  const text = `has constraints that exclude ${agentsText(agents.size, agents.size)}${modelHint(request)}`;
+  const unconfined = isConfined(info, request) ? [...agents.values()].filter(({ confines }) => !confines).length : 0;
+  if (unconfined === agents.size) return `needs an agent that runs as root: ${UNCONFINED_TEXT}`;
+  return unconfined === 0 ? text : `${text} (${UNCONFINED_TEXT})`;
 }
 
 /** A hint for errors about constraints. Users may not know that asking for a GPU model adds a constraint. */

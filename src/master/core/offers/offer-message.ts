@@ -1,5 +1,6 @@
 /** Offers as their frameworks get them. */
 import type { UnavailabilityMessage } from '../../../protocol/messages/common.js';
+import { withConfining } from '../../../protocol/messages/confining-attribute.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import { CACHE, SERIAL, type WithCache } from '../../../protocol/schema/cached-fields.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
@@ -48,6 +49,7 @@ function messageOf(state: MasterState, offer: Offer, { resources, allocationInfo
   // Set the optional fields by assignment, which is several times as fast as object spreads.
   if (domain !== undefined) message.domain = domain;
   if (attributes !== undefined) message.attributes = attributes;
+  if (agent.confines && framework.info.runsJobs === true) message.attributes = withConfining(attributes);
   if (executors !== undefined) message.executorIds = [...executors.keys()];
   if (unavailability !== null) message.unavailability = unavailability;
   if (allocationInfo !== undefined) message.allocationInfo = allocationInfo;

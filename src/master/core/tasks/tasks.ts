@@ -3,6 +3,7 @@
  * kept until its terminal status is acknowledged.
  */
 import { defined } from '../../../base/defined.js';
+import { withRedactedCommand } from '../../../protocol/messages/redact-command.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
@@ -50,7 +51,8 @@ function extrasOf(source: TaskSource): TaskExtras {
   ) {
     return NO_EXTRAS;
   }
-  return defined({ labels, discovery, container, healthCheck, killPolicy, limits });
+  const shownCheck = healthCheck && withRedactedCommand(healthCheck);
+  return defined({ labels, discovery, container, healthCheck: shownCheck, killPolicy, limits });
 }
 
 const NO_EXTRAS: TaskExtras = Object.freeze({});

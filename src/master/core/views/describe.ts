@@ -7,7 +7,7 @@ import { withFields } from '../../../base/with-fields.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { InverseOfferMessage } from '../../../protocol/messages/offer.js';
 import type { OperatorAgent, OperatorExecutor, OperatorFramework } from '../../../protocol/messages/operator-shapes.js';
-import { redactExecutor } from '../../../protocol/messages/redact-command.js';
+import { withRedactedCommand } from '../../../protocol/messages/redact-command.js';
 import type { TaskMessage } from '../../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -62,7 +62,7 @@ export function describeTask(task: Task): TaskMessage {
 }
 
 export function describeExecutor({ info, agent }: Executor): OperatorExecutor {
-  return { executorInfo: redactExecutor(info), agentId: agent.id };
+  return { executorInfo: withRedactedCommand(info), agentId: agent.id };
 }
 
 export function describeFramework(framework: Framework): OperatorFramework {

@@ -53,7 +53,7 @@ export function statedNeed(
             .unmet.find(({ index }) => isMeant(requests[index]!))
         : state.allocator.queue.compare(role, request);
     if (found === undefined || found === null) continue;
-    return { need: found.request.resources, impossible: unmetText(found, state.agents.size), named };
+    return { need: found.request.resources, impossible: unmetText(found, state, framework.info), named };
   }
   return first;
 }

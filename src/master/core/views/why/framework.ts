@@ -8,6 +8,7 @@ import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../..
 import { missesPings } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
 import { isBusy } from '../../flow/has-work.js';
+import { isConfined } from '../../frameworks/confinement.js';
 import { isPreempting, preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
@@ -87,7 +88,7 @@ export function* explainFramework(
   }
 
   const measure = need ?? state.counters.total.nonRevocable;
-  const count = new ObstacleCount(state, framework, measure, need !== null);
+  const count = new ObstacleCount(state, framework, measure, need !== null, isConfined(framework.info, named));
   const refusedUntil = new Map<string, number>();
   for (const verdicts of state.allocator.explainWaiting(framework.id, nowMs, waiting, job)) {
     count.add(home === null ? verdicts : verdicts.filter(({ agentId }) => agentId === home.id));
@@ -181,7 +182,7 @@ export function* explainFramework(
 }
 
 function isNoConstraint({ reason }: Obstacle): boolean {
-  return reason !== 'constraints';
+  return reason !== 'constraints' && reason !== 'unconfined';
 }
 
 /**

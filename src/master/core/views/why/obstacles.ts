@@ -18,6 +18,7 @@ import { openOffersOf } from '../../offers/offer-table.js';
  */
 export type ObstacleReason =
   | WaitReason
+  | 'unconfined'
   | 'executors'
   | 'offered'
   | 'unanswered'
@@ -56,6 +57,7 @@ export interface NearAgent {
 /** These reasons rule out an agent, no matter how many resources it has free. */
 const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'constraints',
+  'unconfined',
   'capability',
   'reserved',
   'inactive',
@@ -95,6 +97,8 @@ export class ObstacleCount {
      */
     private readonly measure: ReadonlyMap<string, number>,
     private readonly isNeed: boolean,
+    /** Whether the work needs an agent that can switch users. */
+    private readonly isConfined: boolean = false,
   ) {}
 
   /** The obstacles, sorted by the number of agents that they affect, most first. */
@@ -165,6 +169,7 @@ export class ObstacleCount {
       if (agent.link === null) return 'disconnected';
       return agent.hasDiskPressure ? 'disk_pressure' : 'inactive';
     }
+    if (this.isConfined && !agent.confines) return 'unconfined';
     if (reason === 'next' && hasMaxExecutors(state, agent)) return 'executors';
 
     const isKept = [...agent.optimisticOffers].some((offer) => offer.framework === this.framework);

@@ -1,6 +1,7 @@
 /** Builds the sentences of explanations. User-supplied names are not escaped; the output code must escape them. */
 import { counted } from '../../../../base/counted.js';
 import { timeBetween } from '../../../../base/duration.js';
+import { UNCONFINED_TEXT } from '../../../../protocol/messages/confining-attribute.js';
 import { fromMilli } from '../../../../resources/amount.js';
 import { topLevelRole } from '../../../../resources/role-name.js';
 import type { Framework } from '../../state.js';
@@ -132,6 +133,8 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
       return `free resources of ${agents} are reserved for other roles`;
     case 'constraints':
       return `its constraints exclude ${agents}`;
+    case 'unconfined':
+      return `${UNCONFINED_TEXT}, which excludes ${agents}`;
     case 'capability':
       return capabilityText(capability, agents, isOne(obstacle) ? 's' : '');
     case 'used':
@@ -179,6 +182,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     guarantees: 'held back for guarantees of other roles',
     reserved: 'reserved for other roles',
     constraints: 'excluded by constraints',
+    unconfined: 'cannot switch users',
     capability: `capability ${capability ?? ''} missing`,
     unanswered: 'in an open offer',
     executors: 'maximum number of executors reached',
