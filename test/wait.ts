@@ -1,8 +1,8 @@
 /** Tests wait for a condition, never for a fixed time. A condition that never holds fails the test and is named. */
 import assert from 'node:assert/strict';
 
-/** The timeout of all waits; generous, since the machine may be busy. */
-export const TIMEOUT_MS = 180_000;
+/** The timeout of all waits; generous, since the machine may be busy. The variable makes a failing test end sooner. */
+export const TIMEOUT_MS = Number(process.env['METE_TEST_TIMEOUT_MS'] ?? 180_000);
 const LOOK_MS = 20;
 
 /** The real timer, for tests that mock the global one. */

@@ -17,6 +17,7 @@
 #include "binding/engine_binding.h"
 #include "binding/file_changes.h"
 #include "binding/file_lock.h"
+#include "binding/socket_owner.h"
 #include "core/mix32.h"
 #include "core/opcodes.h"
 
@@ -43,6 +44,7 @@ Napi::Object start(Napi::Env env, Napi::Object exports) {
   exports.Set("createEngine", plain(env, "createEngine", mete::createEngine));
   exports.Set("lockFile", plain(env, "lockFile", mete::lockFile));
   exports.Set("admitUsers", plain(env, "admitUsers", mete::admitUsers));
+  exports.Set("findSocket", plain(env, "findSocket", mete::findSocket));
   for (const auto& [name, callback] : mete::fileCalls()) exports.Set(name, plain(env, name, callback));
   exports.Set("mix32", Napi::Function::New(env, mix32, "mix32"));
   return exports;

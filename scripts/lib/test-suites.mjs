@@ -65,6 +65,7 @@ export const SERVERS = [
   'e2e/agent-restart',
   'e2e/array-output',
   'e2e/batch-jobs',
+  'e2e/closed/',
   'e2e/commands',
   'e2e/custom-sorter',
   'e2e/detached',

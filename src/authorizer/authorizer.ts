@@ -8,8 +8,8 @@
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import type { Acls, Entity } from './acls.js';
 import { type Action, ACTIONS, ALL_ACTIONS, type ObjectKind, ONLY_BY_RULE, RANGE } from './actions.js';
-import { rulesOf, type SourcedRule } from './rules.js';
 import { approvesMember, kindOf, type MemberKind, memberOf, type Members } from './members.js';
+import { rulesOf, type SourcedRule } from './rules.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -206,4 +206,11 @@ export class LiveAuthorizer implements RuleAuthorizer {
     this.current = createAuthorizer(acls);
     this.generation++;
   }
+}
+
+/** Whether a subject may call GET_METRICS. As in Mesos, no ACL covers it; but metrics name the frameworks of all users. */
+export function mayCallMetrics(authorizer: Authorizer | null, subject: Subject): boolean {
+  return (
+    authorizer?.members === undefined || authorizer.approves(subject, 'GET_ENDPOINT_WITH_PATH', '/metrics/snapshot')
+  );
 }

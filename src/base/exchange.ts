@@ -2,6 +2,7 @@
  * An HTTP request and its response, independent of the server library. A handler responds once, with `respond` or
  * `stream`. Responses to disconnected clients are dropped.
  */
+import type { LocalPeer } from './local-peer.js';
 import type { PeerCertificate } from './peer-certificate.js';
 
 export interface ExchangeRequest {
@@ -16,6 +17,8 @@ export interface ExchangeRequest {
   readonly remote: string;
   /** The client's verified certificate. */
   readonly certificate?: PeerCertificate | undefined;
+  /** The client runs on this machine, and the listener has looked up its socket. */
+  readonly local?: LocalPeer | undefined;
   /** The connection uses TLS. */
   readonly isSecure?: boolean;
 }

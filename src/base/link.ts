@@ -1,4 +1,5 @@
 /** A connection that carries frames in both directions, independent of the transport. */
+import type { LocalPeer } from './local-peer.js';
 import type { PeerCertificate } from './peer-certificate.js';
 
 /** Result of a send: sent, buffered, or dropped because the buffer is full. */
@@ -9,6 +10,8 @@ export interface Link {
   readonly remote: string;
   /** The peer's verified certificate. */
   readonly certificate?: PeerCertificate | undefined;
+  /** The peer runs on this machine, and the listener has looked up its socket. */
+  readonly local?: LocalPeer | undefined;
   /** A token stood in for the peer's certificate, so the peer may authenticate only with a token. */
   readonly needsToken?: boolean | undefined;
   /** Protocol version that the peer announced; absent: the same as ours. */

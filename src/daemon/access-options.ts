@@ -11,8 +11,9 @@ import type { AccessOptions, Realm } from '../platform/http/access.js';
 import { createKnownHosts, type IsKnownHost } from '../platform/http/known-hosts.js';
 import { warnIfOpen } from '../platform/tls/identity-files.js';
 import { LiveCredentials } from '../platform/tls/live-credentials.js';
-import type { Credentials } from '../platform/tls/password-hash.js';
+import { type Credentials, hasPlainSecrets } from '../platform/tls/password-hash.js';
 import { type AuthenticationTimes, withCredential } from '../platform/transport/credentialed-transport.js';
+import type { TlsIdentity } from '../platform/tls/tls.js';
 import type { Transport } from '../platform/transport/transport.js';
 
 type Warn = (text: string) => void;
@@ -44,8 +45,24 @@ export function knownHostsOf(config: MasterConfiguration | AgentConfiguration): 
   return createKnownHosts({ own: [hostname, advertiseIp, ip], allowed: allowedHosts });
 }
 
-/** `hasCertificates`: clients can authenticate with a certificate instead. Throws MeteError (INVALID_ARGUMENT). */
-export function masterAccess(config: MasterConfiguration, warn: Warn, hasCertificates = false): AccessOptions {
+/** Whether other machines may connect in clear text, as far as configured certificates do not forbid it. */
+export function allowsClearText(
+  { insecure, tlsSupportDowngrade }: MasterConfiguration | AgentConfiguration,
+  tls: TlsIdentity | null,
+): boolean {
+  return insecure || tlsSupportDowngrade || tls !== null;
+}
+
+/**
+ * `hasCertificates`: clients can authenticate with a configured authority's certificate instead. `ownKey` signs sessions
+ * unless a key is configured, or follows from the secrets. Throws MeteError (INVALID_ARGUMENT).
+ */
+export function masterAccess(
+  config: MasterConfiguration,
+  warn: Warn,
+  hasCertificates = false,
+  ownKey?: Uint8Array,
+): AccessOptions {
   const { credentials: path, sessionKey } = config;
   const credentials = credentialsIn(path, '--credentials', warn);
   const flags = {
@@ -55,10 +72,12 @@ export function masterAccess(config: MasterConfiguration, warn: Warn, hasCertifi
     '--authenticate-frameworks': [config.authenticateFrameworks, null],
     '--authenticate-agents': [config.authenticateAgents, null],
   } as const;
+  const defaultKey = hasPlainSecrets(credentials) ? undefined : ownKey;
   return {
     of: 'master',
+    isClosed: !config.insecure,
     credentials,
-    sessionKey: sessionKey === undefined ? undefined : readKey(sessionKey, '--session-key', warn),
+    sessionKey: sessionKey === undefined ? defaultKey : readKey(sessionKey, '--session-key', warn),
     realms: realmsOf('master', flags, path !== undefined || hasCertificates),
     failures: new FailureLimit(),
     requestLimit: config.rateLimits === undefined ? undefined : new RequestLimit(config.rateLimits),
@@ -83,6 +102,7 @@ export function agentAccess(config: AgentConfiguration, warn: Warn, hasCertifica
   const tokenKey = isUsed ? readKey(jwtSecretKey, '--jwt-secret-key', warn) : undefined;
   return {
     of: 'agent',
+    isClosed: !config.insecure,
     credentials,
     realms,
     tokenKey,

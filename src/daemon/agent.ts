@@ -4,9 +4,11 @@ import type { StopMode } from '../agent/shell/drive-agent.js';
 import type { AgentOptions } from '../agent/shell/agent-options.js';
 import { startAgent } from '../agent/shell/start-agent.js';
 import { LiveAuthorizer } from '../authorizer/authorizer.js';
-import { stackText } from '../base/errors.js';
+import { type MeteError, stackText } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { packageVersion } from '../base/package-folder.js';
+import { TRUST_VARIABLE } from '../platform/system/socket-owners.js';
+import { AgentMembership } from './agent-membership.js';
 import type { Host } from './host.js';
 import type { AgentConfiguration, PlacedAgentConfiguration } from './settings/agent-settings.js';
 import type { Controller } from '../containers/cgroups/cgroup-mounts.js';
@@ -17,7 +19,7 @@ import { pollMasters } from '../platform/ha/poll-masters.js';
 import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
 import { rejectValue } from '../platform/settings/setting.js';
 import { TASK_UID_RANGE, TASK_UIDS } from './settings/task-users.js';
-import { agentExposure, loopbackWarning } from './settings/warnings.js';
+import { loopbackWarning } from './settings/warnings.js';
 import { domainOf } from '../protocol/messages/common.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
 import { standardNameFor } from '../resources/usual-names.js';
@@ -34,7 +36,7 @@ import {
   watchExpiry,
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
-import { agentAccess, credentialOfAgent, secretDirOf, transportToMaster } from './access-options.js';
+import { agentAccess, allowsClearText, credentialOfAgent, secretDirOf, transportToMaster } from './access-options.js';
 import { openContainerizers } from './containerizers.js';
 import { openDevices } from './devices.js';
 import { hostnameOf } from './hostname.js';
@@ -52,6 +54,23 @@ async function masterOf(config: AgentConfiguration, log: Logger['log'], tls: Tls
 
   const addresses = place.addresses.map(printHostPort);
   return addresses.length === 1 ? watchAddress(addresses[0]!) : pollMasters(addresses, log, tls);
+}
+
+/** Null: the agent has configured certificates. Throws MeteError INVALID_ARGUMENT. */
+async function membershipOf(
+  config: PlacedAgentConfiguration,
+  tls: Tls | null,
+  log: Logger['log'],
+  onRefused: (error: MeteError) => void,
+): Promise<AgentMembership | null> {
+  if (tls !== null) {
+    if ((config.token ?? config.tokenFile) === undefined) return null;
+    return rejectValue('--token', undefined, 'the agent has a certificate already', 'remove it, or --tls-cert');
+  }
+  const membership = new AgentMembership(config, log, onRefused);
+  if (config.master?.type === 'addresses')
+    for (const { host } of config.master.addresses) await membership.checkMaster(host);
+  return membership;
 }
 
 /** The cgroup controllers to use. Posix isolators only measure usage, which is always enabled. */
@@ -135,7 +154,7 @@ function coreOptions(config: AgentConfiguration, executorEnvironment: Record<str
 }
 
 function warningsFor(config: AgentConfiguration): string[] {
-  const warnings = [loopbackWarning('agent', config.ip), agentExposure(config, canSwitchUser())];
+  const warnings = [loopbackWarning('agent', config.ip)];
   return [...warnings.filter((text) => text !== null), ...misnamedResources(config)];
 }
 
@@ -185,11 +204,16 @@ async function startIn(
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'agent', log);
   opened.add(() => audit.close());
-  const master = await masterOf(config, log, tls);
-  opened.add(() => master.close());
-  for (const text of warningsFor(config)) warn(text);
   let fail: (why: string) => void = () => undefined;
   const failed = new Promise<string>((done) => (fail = done));
+  const membership = await membershipOf(config, tls, log, ({ message }) => {
+    log('error', message);
+    fail('the master refuses the token');
+  });
+  opened.add(() => membership?.close());
+  const master = await masterOf(config, log, tls ?? membership?.tlsToMaster ?? null);
+  opened.add(() => master.close());
+  for (const text of warningsFor(config)) warn(text);
   const workDir = resolve(config.workDir);
   const images = await openAgentImages(config, log);
   opened.add(() => images?.close());
@@ -197,7 +221,11 @@ async function startIn(
   const access = agentAccess(config, warn, usesCertificates(tls));
   const authorizer = config.acls === undefined ? null : new LiveAuthorizer(config.acls);
   const credential = credentialOfAgent(config, warn);
-  const variablesNow = (): Record<string, string> => ({ ...tlsVariables(tls), ...config.executorEnvironmentVariables });
+  const variablesNow = (): Record<string, string> => ({
+    ...tlsVariables(tls),
+    ...(config.insecure ? { [TRUST_VARIABLE]: '1' } : {}),
+    ...config.executorEnvironmentVariables,
+  });
   const executorEnvironment = variablesNow();
   const agent = await startAgent({
     host: config.ip,
@@ -211,8 +239,10 @@ async function startIn(
     ...(config.domain === undefined ? {} : { domain: domainOf(config.domain) }),
     transport,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
-    transportToMaster: transportToMaster(transport, config, credential),
-    tls,
+    transportToMaster: transportToMaster(membership?.toMaster(transport) ?? transport, config, credential),
+    tls: tls ?? membership?.tlsToMaster ?? null,
+    issuedTls: membership?.tls,
+    allowsClearText: allowsClearText(config, tls),
     reloadFailures,
     fetcherLimits: { maxCacheBytes: config.fetcherCacheSizeBytes },
     isolation: isolationOf(config, config.isolation),
@@ -222,7 +252,7 @@ async function startIn(
     sandboxLimits: sandboxLimitsOf(config),
     portLimits: portLimitsOf(config),
     access: { ...access, authorizer, audit },
-    onRevoked: (ids) => tls?.peers.revoke(ids),
+    onRevoked: (ids) => (tls ?? membership?.tls)?.peers.revoke(ids),
     secretDir: secretDirOf(config, warn),
     taskUids: taskUsersOf(config) ?? (config.switchUser && canSwitchUser() ? TASK_UID_RANGE : undefined),
     program: self,

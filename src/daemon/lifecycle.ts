@@ -13,6 +13,8 @@ export interface Daemon {
   close(): Promise<void>;
   /** Reads certificates, credentials and ACLs again. */
   readonly reload?: () => void;
+  /** Returns the command that adds the first machine, with a new token; null if there is none to show. */
+  readonly invitation?: () => Promise<string | null>;
   /** Resolves when the daemon ends by itself, with the reason and exit code; a reason alone means exit code 1. */
   readonly ended?: Promise<string | { readonly reason: string; readonly code: number }>;
 }

@@ -3,13 +3,15 @@ import { join } from 'node:path';
 import type { Acls } from '../authorizer/acls.js';
 import { defined } from '../base/defined.js';
 import { stackText } from '../base/errors.js';
+import { isLoopback } from '../base/host-port.js';
 import { packageFolder, packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
+import { openAuthority } from './master-authority.js';
 import { configTexts } from './settings/config.js';
 import { historyDirOf, MASTER_SETTINGS, type MasterConfiguration } from './settings/master-settings.js';
 import { flowOptions } from './settings/offer-flow.js';
 import { preemptionOf } from './settings/preemption-settings.js';
-import { loopbackWarning, masterExposure } from './settings/warnings.js';
+import { loopbackWarning } from './settings/warnings.js';
 import type { ChosenEngine } from '../allocator/native/create-engine.js';
 import { openElection, type OpenElection } from '../platform/ha/open-election.js';
 import { type MasterOptions, startMaster, type RunningMaster } from './start-master.js';
@@ -24,7 +26,7 @@ import {
   watchExpiry,
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
-import { masterAccess } from './access-options.js';
+import { allowsClearText, masterAccess } from './access-options.js';
 import { allocatorOptions, masterSorters } from './allocator-options.js';
 import { hostnameOf } from './hostname.js';
 import { aclsOf, checkMembers } from './member-rules.js';
@@ -38,6 +40,9 @@ import { rotateJournal } from '../platform/runner/journal.js';
 
 /** A leader that has lost its agents may have lost its shared folder, too, and must still give way. */
 const RESTART_FLUSH_MS = 5000;
+
+/** The certificate of a master with its own authority follows the addresses of its machine. */
+const RENEWAL_MS = 24 * 3600 * 1000;
 
 export function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
@@ -124,8 +129,6 @@ async function startIn(
 ): Promise<Daemon> {
   const warning = loopbackWarning('master', config.ip);
   if (warning !== null) logger.log('warn', warning);
-  const exposure = masterExposure(config);
-  if (exposure !== null) logger.log('warn', exposure);
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
   const { sorters, sorterStatus } = await masterSorters(config, log);
@@ -137,7 +140,10 @@ async function startIn(
   opened.add(() => audit.close());
   let fail: (why: string) => void = () => undefined;
   const ended = new Promise<string>((resolve) => (fail = resolve));
-  const access = masterAccess(config, warn, usesCertificates(tls));
+  const authority = await openAuthority(config, tls);
+  const renewal = setInterval(() => authority?.renew(), RENEWAL_MS).unref();
+  opened.add(() => clearInterval(renewal));
+  const access = masterAccess(config, warn, usesCertificates(tls), authority?.sessionKey);
   const flags = configTexts(MASTER_SETTINGS, config);
   let currentAcls = aclsOf(config);
   let hasEnded = false;
@@ -147,7 +153,9 @@ async function startIn(
     host: config.ip,
     advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
     transport,
-    tls,
+    tls: tls ?? authority?.tls ?? null,
+    authority: authority ?? undefined,
+    allowsClearText: allowsClearText(config, tls),
     reloadFailures,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
@@ -246,5 +254,7 @@ async function startIn(
     log,
   });
   opened.add(stop);
-  return { address, isSecure: tls !== null, ended, reload, close: () => opened.close() };
+  const invitation = async (): Promise<string | null> =>
+    config.insecure || isLoopback(config.ip) ? null : ((await master?.firstInvitation()) ?? null);
+  return { address, isSecure: tls !== null, ended, reload, invitation, close: () => opened.close() };
 }

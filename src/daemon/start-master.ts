@@ -12,7 +12,11 @@ import { type MeteError, stackText } from '../base/errors.js';
 import type { ExchangeHandler } from '../base/exchange.js';
 import type { Link, LinkHandlers } from '../base/link.js';
 import { JobHistory } from '../jobs/shell/job-history.js';
+import { checkClosing, type Closing } from '../master/shell/members/closing.js';
+import { Membership } from '../master/shell/members/membership.js';
+import type { Authority } from '../platform/tls/authority.js';
 import { NOT_LEADING } from '../platform/transport/close-reason.js';
+import { agentCommand } from '../protocol/join.js';
 import { domainOf } from '../protocol/messages/common.js';
 import type { MasterInfo } from '../protocol/messages/framework.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
@@ -22,11 +26,9 @@ import { createMemoryRegistrar } from '../platform/storage/memory-registrar.js';
 import { createLoggingLevel, raisedLog } from '../platform/telemetry/logging-level.js';
 import { watchProcess } from '../platform/telemetry/process-metrics.js';
 import { FULL_WARNING } from '../platform/transport/connections.js';
-import { createLinkAdmission } from '../platform/transport/link-admission.js';
 import {
   hostPort,
   limitsWith,
-  type LinkAdmission,
   type Listener,
   type Transport,
   type TransportLimits,
@@ -45,6 +47,7 @@ import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/
 import { DEFAULT_JOB_BUDGET, type JobBudget, principalBudgetBytes, totalBudgetBytes } from '../jobs/shell/budget.js';
 import { jobFiguresOf } from '../jobs/shell/metrics.js';
 import { MetricsExporter, type ReloadFailures } from '../platform/telemetry/typed-metrics.js';
+import { authorityOfTasks, linkRefusal, listenerRules, routeAccess } from './master-admission.js';
 import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
 import { createProbes } from './master-probes.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
@@ -83,6 +86,10 @@ export interface MasterOptions {
   readonly transport: Transport;
   /** The certificates of `transport`; jobs of revoked ones stop starting instances. */
   readonly tls?: TlsIdentity | null;
+  /** The master's own authority, whose identity is `tls`; absent: nobody joins with a token. */
+  readonly authority?: Authority | undefined;
+  /** Whether other machines may connect in clear text; default: true. */
+  readonly allowsClearText?: boolean;
   readonly reloadFailures?: ReloadFailures;
   readonly limits?: Partial<TransportLimits>;
   readonly engine: EngineFactory;
@@ -149,6 +156,8 @@ export interface RunningMaster {
   /** The advertised `host:port`. */
   readonly address: string;
   readonly masterInfo: MasterInfo;
+  /** The command that adds a machine, with a new token; null if one has joined, or none can. */
+  firstInvitation(): Promise<string | null>;
   /** Applies the revocations that `tls` has now, and new ACLs if there are any. */
   updateAccess(acls?: Acls): void;
   /** `flushMs` limits the wait for the history's last writes. */
@@ -183,6 +192,16 @@ function watchHosts(path: string, driver: MasterDriver, log: LogFunction): { sto
   );
 }
 
+/** The address for invitations. A host name may mean nothing on the machine that joins. */
+function outerAddress({ advertise, host }: MasterOptions, { port }: MasterInfo): string {
+  return hostPort(advertise?.ip ?? (host === '0.0.0.0' || host === '::' ? externalAddress() : host), port);
+}
+
+function closingOf({ access, authority, allowsClearText = true }: MasterOptions): Closing {
+  const hasAuthority = authority !== undefined;
+  return { isClosed: access?.isClosed === true, hasAuthority, keepsPrincipals: !hasAuthority || allowsClearText };
+}
+
 /** For connections to a master that is not the leader: they are closed, and clients look for the leader again. */
 const NO_HANDLERS: LinkHandlers = { frame: () => undefined, closed: () => undefined };
 
@@ -191,18 +210,13 @@ interface Handlers {
   routes?: ExchangeHandler;
   leadership?: Leadership;
   tokens?: DriverTokens;
+  membership?: Membership | null;
 }
 
-function acceptLink({ driver, leadership }: Handlers, link: Link): LinkHandlers {
-  if (leadership!.isElected) return driver!.accept(link);
+function acceptLink({ driver, leadership, membership }: Handlers, link: Link): LinkHandlers {
+  if (leadership!.isElected && membership?.hasRegistry !== false) return driver!.accept(link);
   link.close(NOT_LEADING);
   return NO_HANDLERS;
-}
-
-/** Clients have small limits until they authenticate, if agents and frameworks must. */
-function admissionOf({ core, access = {} }: MasterOptions): LinkAdmission | undefined {
-  if (core.authenticateAgents !== true || core.authenticateFrameworks !== true) return undefined;
-  return createLinkAdmission({ credentials: access.credentials ?? new Map(), failures: access.failures });
 }
 
 function listen(
@@ -217,7 +231,7 @@ function listen(
     port,
     ...(limits === undefined ? {} : { limits }),
     onLink: (link) => acceptLink(handlers, link),
-    admission: admissionOf(options),
+    ...listenerRules(options),
     isOwnToken: (token) => handlers.tokens!.isSigned(token),
     onExchange: (exchange) => handlers.routes!(exchange),
     onRefused(remote, reason) {
@@ -240,8 +254,9 @@ function configOf(options: MasterOptions, masterInfo: MasterInfo, startMs: numbe
   };
 }
 
-function trustOf({ access, tls }: MasterOptions): Trust {
-  return { credentials: access?.credentials, sessionKey: access?.sessionKey, tls };
+function trustOf(options: MasterOptions): Trust {
+  const { access: { credentials, sessionKey, isClosed } = {}, tls } = options;
+  return { credentials, sessionKey, tls, isClosed, authority: authorityOfTasks(options)?.cert };
 }
 
 function jobOptions(
@@ -264,12 +279,11 @@ function jobOptions(
 }
 
 /** The options of the routes that come from the options of the master. */
-function routeOptions({ logFile, limits, access, maxSubscribers, webuiDir }: MasterOptions) {
+function routeOptions({ logFile, limits, maxSubscribers, webuiDir }: MasterOptions) {
   return {
     webuiDir,
     files: new Map(logFile === undefined ? [] : [['/master/log', logFile]]),
     limits: limitsWith(limits),
-    ...(access === undefined ? {} : { access }),
     ...(maxSubscribers === undefined ? {} : { maxSubscribers }),
   };
 }
@@ -345,6 +359,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     () => jobs,
     (task) => (store === null || jobs === null ? task : withTickets(store, jobs, task)),
   );
+  const membership = options.authority === undefined ? null : new Membership(options.authority, () => updateAccess());
   const exporter = new MetricsExporter(MASTER_METRICS);
   const onWritten = exporter.durations(MASTER_DURATIONS.write);
   const driver = publishing(
@@ -362,6 +377,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       onTurn: () => history?.take(),
       onAllocated: exporter.durations(MASTER_DURATIONS.allocation),
       readToken: tokens.read,
+      refusalOf: (link) => linkRefusal(options, membership, link),
       ...connectionRulesOf(options),
     }),
   );
@@ -372,6 +388,15 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       ? null
       : createJobControllers({ ...common, history: jobHistory, ...jobOptions(options, masterInfo, state) });
   const revocations = new Revocations(options.tls ?? null, driver);
+  let givenAcls = options.core.acls;
+  const updateAccess = (given?: Acls): void => {
+    revocations.update();
+    givenAcls = given ?? givenAcls;
+    const acls = givenAcls && (membership?.addTo(givenAcls) ?? givenAcls);
+    const isChanged = JSON.stringify(acls?.members) !== JSON.stringify(state.authorizer?.members);
+    if (acls !== undefined && (given !== undefined || isChanged))
+      driver.operate({ type: 'UPDATE_ACCESS', acls }, () => undefined);
+  };
   let registrar: MasterRegistrar | null = null;
   const references = () => referencesOf(registrar!.registry.jobs);
   const store: FileStore | null = options.store
@@ -388,10 +413,12 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
         (error) => leave(`Failed to write the registry: ${error.message}`, 1),
         onWritten,
       );
+      if (!isLoopback(options.host)) await checkClosing(registrar, closingOf(options));
       history?.start(registrar.previousLeader ?? null);
-      driver.recover(registrar);
+      driver.recover(membership?.recover(registrar) ?? registrar);
       store?.start();
       revocations.recover(registrar);
+      updateAccess();
       jobs?.recover(registrar);
 
       // Turns run in order, so the core has the registry after this one.
@@ -400,7 +427,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     isRecovered: () => state.electedMs !== null,
     leave: (reason) => leave(reason, 1),
   });
-  Object.assign(handlers, { driver, leadership, tokens });
+  Object.assign(handlers, { driver, leadership, tokens, membership });
   const roster = new MasterRoster({
     self: masterInfo,
     version,
@@ -468,6 +495,9 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     sorterStatus: options.sorterStatus,
     ...served,
     ...routeOptions(options),
+    access: routeAccess(options, membership, tokens),
+    membership,
+    address: outerAddress(options, masterInfo),
     leadershipStatus,
     roster,
     electionServers: probes.electionServers,
@@ -500,10 +530,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     await close(flushMs);
     log('info', 'master stopped');
   };
-  const updateAccess = (acls?: Acls): void => {
-    revocations.update();
-    if (acls !== undefined) driver.operate({ type: 'UPDATE_ACCESS', acls }, () => undefined);
+  const firstInvitation = async (): Promise<string | null> => {
+    if (membership === null || membership.members.some(({ kind }) => kind === 'agent')) return null;
+    return agentCommand(outerAddress(options, masterInfo), await membership.invite('agent', undefined));
   };
   const address = hostPort(masterInfo.address?.ip ?? options.host, masterInfo.port);
-  return { address, masterInfo, updateAccess, close: stop };
+  return { address, masterInfo, firstInvitation, updateAccess, close: stop };
 }

@@ -3,12 +3,13 @@
  * machines may share a home directory, and one machine may run several daemons.
  */
 import { existsSync, lstatSync, mkdirSync } from 'node:fs';
-import { homedir, hostname, tmpdir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { hostname, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { errorMessage, MeteError } from '../base/errors.js';
 import { orElse } from '../base/or-else.js';
 import { shellQuote } from '../base/shell-quote.js';
 import { makeOpenDirectory, namesIn } from '../platform/system/files.js';
+import { stateDirectory } from '../platform/system/state-directory.js';
 import type { Host } from './host.js';
 
 export type DaemonKind = 'master' | 'agent';
@@ -18,11 +19,6 @@ type Environment = Host['environment'];
 const MOST_NAMED = 3;
 
 const isRoot = (): boolean => process.getuid?.() === 0;
-
-function stateDirectory({ XDG_STATE_HOME: state = '', HOME: home = '' }: Environment): string {
-  if (isAbsolute(state)) return join(state, 'mete');
-  return isRoot() ? '/var/lib/mete' : join(isAbsolute(home) ? home : homedir(), '.local/state/mete');
-}
 
 /** The work directory of a daemon on this machine that was given none. It may not exist yet. */
 export function defaultWorkDir(kind: DaemonKind, port: number, environment: Environment): string {

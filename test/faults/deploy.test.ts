@@ -1,5 +1,5 @@
 /**
- * Executes the commands of docs/operate/deploy.md for clusters without TLS and for election servers with TLS, on
+ * Executes the commands of docs/operate/high-availability.md for election servers with TLS, on
  * machines with the documented addresses. Of Debian's services, only what starts the server is imitated.
  */
 import assert from 'node:assert/strict';
@@ -71,14 +71,6 @@ async function untilAgentJoins(terminal: Terminal, command: string, errors: () =
   };
   await waitFor('the agent', hasJoined, () => [seen, errors()]);
 }
-
-test('[B95] a cluster without TLS, as in the documentation', { skip: NO_NETWORK }, async (t) => {
-  const [first, second] = (await openMachines(t)).terminals as [Terminal, Terminal];
-  const [master = '', agent = '', job = ''] = blocksOf('operate/deploy.md', 'Without TLS')[0]!.split('\n');
-  await succeed(first, master);
-  await succeed(second, agent);
-  assert.match(await succeed(second, job), /π ≈ 3\.14/);
-});
 
 /** Runs the commands of a section, then a master, an agent and a command with the URLs that follow them. */
 async function electWith(t: TestContext, heading: string, service: string, script: string): Promise<void> {

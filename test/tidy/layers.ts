@@ -84,7 +84,9 @@ export const MODULES: readonly SourceModule[] = [
     'allocator/native',
     1,
     {},
-    { importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'containers', 'bin'] },
+    {
+      importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'platform/system', 'containers', 'bin'],
+    },
   ),
   impure('allocator/native/create-engine.ts', 2),
 

@@ -4,6 +4,7 @@
  */
 import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { ON_BEHALF } from '../../base/local-peer.js';
 
 /** The limit of curl. */
 const MAX_REDIRECTS = 50;
@@ -30,7 +31,7 @@ function request(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   const options = {
     signal,
     agent: false,
-    headers: HEADERS,
+    headers: { ...HEADERS, ...ON_BEHALF },
     rejectUnauthorized: false,
     insecureHTTPParser: true,
     maxHeaderSize: MAX_HEADER_BYTES,

@@ -5,6 +5,7 @@
 import { refusedConnection } from '../../base/audit.js';
 import { MeteError } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
+import { isPublicPath } from '../../platform/http/endpoints.js';
 import { respondText } from '../../platform/http/responses.js';
 import { FULL_WARNING } from '../../platform/transport/connections.js';
 import { createLinkAdmission } from '../../platform/transport/link-admission.js';
@@ -19,6 +20,11 @@ const STARTING = 'Agent has not finished recovery';
 /** Executors run on this machine, and authenticate with the agent's tokens instead of certificates. */
 const EXECUTOR_PATHS: ReadonlySet<string> = new Set([LINK_PATH, '/api/v1/executor', '/slave(1)/api/v1/executor']);
 
+/** An executor with a network of its own seems to be on another machine, although its packets never leave this one. */
+function mayBeClear(path: string): boolean {
+  return isPublicPath(path) || EXECUTOR_PATHS.has(path);
+}
+
 /** The handlers, set when the agent has started. */
 export interface AgentHandlers {
   driver?: AgentDriver;
@@ -32,7 +38,7 @@ function listen(
   handlers: AgentHandlers,
   onFault: (error: unknown) => void,
 ): Promise<Listener> {
-  const { host, limits, transport, access } = options;
+  const { host, limits, transport, access, issuedTls: tls } = options;
   // Executors authenticate with tokens. Until then they have small limits, and use the HTTP port.
   const admission = access?.tokenKey === undefined ? undefined : createLinkAdmission({ credentials: new Map() });
   return transport.listen({
@@ -49,6 +55,10 @@ function listen(
       respondText(exchange, 503, STARTING);
     },
     admission,
+    // The agent checks the account of an executor without a token when it subscribes.
+    trustsOwner: access?.isClosed === true ? ({ uid }) => uid !== null && access.areTokensOptional === true : undefined,
+    allowsClearText: options.allowsClearText === false ? mayBeClear : undefined,
+    ...(tls === undefined ? {} : { tls }),
     localPaths: EXECUTOR_PATHS,
     onRefused(remote, reason) {
       options.log('warn', 'connection refused', { remote, reason });

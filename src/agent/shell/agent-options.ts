@@ -53,6 +53,10 @@ export interface AgentOptions extends AgentPlace {
   readonly transportToMaster?: Transport;
   /** The certificates of the transports, for downloads from the master. */
   readonly tls?: TlsIdentity | null;
+  /** The identity with which an agent without configured certificates listens. */
+  readonly issuedTls?: TlsIdentity | undefined;
+  /** Whether other machines may connect in clear text; default: true. */
+  readonly allowsClearText?: boolean;
   readonly reloadFailures?: ReloadFailures | undefined;
   readonly fetcherLimits?: Partial<FetcherLimits>;
   /** Authentication and authorization over HTTP and of executors; absent: everything is permitted. */

@@ -5,12 +5,12 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Members } from '../../authorizer/members.js';
 import { isObject } from '../../base/fields.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { type Acls, aclsOfMembers, readAcls } from '../../authorizer/acls.js';
 import { ACTIONS } from '../../authorizer/actions.js';
 import { type Authorizer, bothApprove, createAuthorizer } from '../../authorizer/authorizer.js';
-import type { Members } from '../../authorizer/members.js';
 import { readNames } from '../../authorizer/teams.js';
 import type { LogFunction } from '../../base/core.js';
 import { readIfPresent } from '../../platform/system/files.js';

@@ -132,7 +132,7 @@ function authenticationOf({ state, access, log }: AgentDriverOptions): ExecutorA
   const tokenKey = access?.tokenKey;
   if (tokenKey === undefined) return null;
   const refused = (remote: string, reason: string): void => log('warn', 'authentication failed', { remote, reason });
-  return createExecutorAuthentication(state, tokenKey, refused);
+  return createExecutorAuthentication(state, tokenKey, access?.areTokensOptional === true, refused);
 }
 
 type Incoming = LinkEvent<AgentMessage | ExecutorCall>;
@@ -218,7 +218,7 @@ function executorsOf(
 ): Executors {
   const link: HostedExecutorsOptions['link'] = (open) => {
     const { id, handlers } = links.reserve();
-    links.opened(id, open(auth === null ? handlers : auth.trust(id, handlers)));
+    links.opened(id, open(handlers));
   };
   return new Executors({
     ...own,
@@ -367,7 +367,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       runner.push({ type: 'LinkOpened', at: runner.now(), link: id, remote: link.remote });
-      return auth === null ? handlers : auth.guard(id, handlers);
+      return auth === null ? handlers : auth.guard(id, handlers, link.local);
     },
     open: (link) => links.openMessageLink(link),
     receive: (link, message) => push({ type: 'MessageReceived', at: runner.now(), link, message }),

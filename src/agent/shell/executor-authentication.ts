@@ -1,16 +1,25 @@
 /**
  * Authentication of executors. The agent gives each executor a token with its framework, executor and container ids,
- * and only accepts the token of its current container. Texts are those of Mesos' agent.
+ * and only accepts the token of its current container. Unless the settings require tokens, an executor that sends none,
+ * as that of PyMesos, is known by its account. Texts are those of Mesos' agent.
  */
+import { randomBytes } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Subject } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { LinkHandlers } from '../../base/link.js';
+import type { LocalPeer } from '../../base/local-peer.js';
+import { orElse } from '../../base/or-else.js';
+import { replaceFile } from '../../base/replace-file.js';
+import { findUser } from '../../containers/launch/users.js';
+import type { AccessOptions } from '../../platform/http/access.js';
 import { readToken, signToken } from '../../platform/http/json-web-token.js';
-import type { ExecutorCall, MessageOf } from '../../protocol/messages/messages.js';
-import type { ContainerId } from '../../protocol/schema/schema.js';
+import { readIfPresent } from '../../platform/system/files.js';
+import type { ExecutorCall } from '../../protocol/messages/messages.js';
 import { createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS } from '../../platform/transport/link-authenticator.js';
 import type { LaunchExecutor } from '../core/events.js';
-import type { AgentState } from '../core/state.js';
+import type { AgentState, Executor } from '../core/state.js';
 
 export type Named = Pick<LaunchExecutor, 'frameworkId' | 'executorId' | 'containerId'>;
 
@@ -28,13 +37,34 @@ export function validateClaims(subject: Subject, { frameworkId, executorId, cont
   return claims['cid'] === containerId ? null : `${lacks} a 'cid' claim with the correct active ContainerID`;
 }
 
+export const OTHER_ACCOUNT = 'the executor has no token, and runs under another account than its task';
+
+/** Whether a client without a token may be this executor. */
+export function hasAccountOf({ user, pid }: Executor, local: LocalPeer | undefined): boolean {
+  if (local?.uid == null) return false;
+  // An image has accounts of its own, so only the process tells its uid.
+  const uidOfProcess = (): number => statSync(`/proc/${pid}`).uid;
+  return (
+    local.isOperator || [() => findUser(user ?? '').uid, uidOfProcess].some((uid) => orElse(uid, null) === local.uid)
+  );
+}
+
+/** The access of a closed agent, with a key for tokens that its executors can still use after its restart. */
+export function withTokenKey(access: AccessOptions, directory: string): AccessOptions {
+  if (access.isClosed !== true || access.tokenKey !== undefined) return access;
+
+  const path = join(directory, 'executor-key');
+  const key = readIfPresent(path) || randomBytes(32).toString('hex');
+  // No executor outlasts a power failure. On a full disk the agent must still start, to make room.
+  orElse(() => replaceFile(path, key, { survives: 'process-crash', mode: 0o600 }), undefined);
+  return { ...access, tokenKey: Buffer.from(key), areTokensOptional: true };
+}
+
 export interface ExecutorAuthentication {
   /** Variables for the environment of an executor. */
   environment(effect: Named): Record<string, string>;
   /** Wraps the handlers of an executor's connection with authentication. */
-  guard(link: LinkId, inner: LinkHandlers): LinkHandlers;
-  /** The same for a connection that needs no token: that of a command in the command host. */
-  trust(link: LinkId, inner: LinkHandlers): LinkHandlers;
+  guard(link: LinkId, inner: LinkHandlers, local: LocalPeer | undefined): LinkHandlers;
   /** Why a message is rejected; null if allowed. */
   refusal(link: LinkId, message: ExecutorCall): string | null;
 }
@@ -54,10 +84,10 @@ function onClosed(inner: LinkHandlers, forget: () => void): LinkHandlers {
 export function createExecutorAuthentication(
   state: AgentState,
   key: Uint8Array,
+  areTokensOptional: boolean,
   onRefused: (remote: string, reason: string) => void,
 ): ExecutorAuthentication {
-  const subjects = new Map<LinkId, Subject>();
-  const trusted = new Set<LinkId>();
+  const peers = new Map<LinkId, { readonly local: LocalPeer | undefined; subject: Subject }>();
   const guard = createLinkAuthenticator({
     credentials: new Map(),
     timeoutMs: DEFAULT_PROOF_TIMEOUT_MS,
@@ -71,26 +101,26 @@ export function createExecutorAuthentication(
     environment: ({ frameworkId, executorId, containerId }) => ({
       MESOS_EXECUTOR_AUTHENTICATION_TOKEN: signToken({ fid: frameworkId, eid: executorId, cid: containerId }, key),
     }),
-    guard: (link, inner) =>
-      guard(
-        onClosed(inner, () => subjects.delete(link)),
-        (subject) => subjects.set(link, subject),
-      ),
-    trust(link, inner) {
-      trusted.add(link);
-      return onClosed(inner, () => trusted.delete(link));
+    guard(link, inner, local) {
+      const peer = { local, subject: null as Subject };
+      peers.set(link, peer);
+      return guard(
+        onClosed(inner, () => peers.delete(link)),
+        (subject) => (peer.subject = subject),
+      );
     },
     refusal(link, message) {
-      if (message.type !== 'EXECUTOR_SUBSCRIBE' || trusted.has(link)) return null;
-      const subject = subjects.get(link) ?? null;
-      if (subject === null) return 'Executor is not authenticated';
-      const containerId = containerOf(state, message);
-      if (containerId === null || validateClaims(subject, { ...message, containerId }) === null) return null;
+      const peer = peers.get(link);
+      // The connections of the command host have no peer, and the v1 endpoint checks its own calls.
+      if (message.type !== 'EXECUTOR_SUBSCRIBE' || peer === undefined) return null;
+      const { subject, local } = peer;
+      if (subject === null && (!areTokensOptional || local?.uid == null)) return 'Executor is not authenticated';
+
+      const executor = state.frameworks.get(message.frameworkId)?.executors.get(message.executorId);
+      if (executor === undefined) return null;
+      if (subject === null) return hasAccountOf(executor, local) ? null : OTHER_ACCOUNT;
+      if (validateClaims(subject, { ...message, containerId: executor.containerId }) === null) return null;
       return 'the token belongs to another executor'; // the full text is too long for a close reason
     },
   };
-}
-
-function containerOf(state: AgentState, call: MessageOf<'EXECUTOR_SUBSCRIBE'>): ContainerId | null {
-  return state.frameworks.get(call.frameworkId)?.executors.get(call.executorId)?.containerId ?? null;
 }

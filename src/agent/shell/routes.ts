@@ -200,6 +200,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     level,
     mayRead,
     mayToggle: (exchange) => mayToggleLevel(access, exchange),
+    isPeer: (exchange) => access.admitsPeer(exchange),
     audit: access.audit,
     id: 'slave(1)',
     paths,

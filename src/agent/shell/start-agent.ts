@@ -32,6 +32,7 @@ import { type AgentHandlers, openListener } from './agent-listener.js';
 import { ClusterAcls } from './cluster-acls.js';
 import { CommandHosts } from './command-hosts.js';
 import { modelAttributes, withDevices } from './devices.js';
+import { withTokenKey } from './executor-authentication.js';
 import { outdatedExecutors } from './outdated-executors.js';
 import { containersOf, forgetRun, type FormerRun, openFormerRun } from './recover-containers.js';
 import { completeResources, namedResources, readMachine } from './resources.js';
@@ -132,7 +133,8 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const former = await openFormerRun(workDir.metaDirectory, kept);
     const hosts = await openHosts(workDir, bootId, options);
     try {
-      return await startIn({ workDir, lock, former, cgroups, hosts }, options);
+      const access = withTokenKey(options.access ?? {}, workDir.metaDirectory);
+      return await startIn({ workDir, lock, former, cgroups, hosts }, { ...options, access });
     } catch (error) {
       await hosts.close();
       await former.store.close();
@@ -187,6 +189,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     directory: workDir.metaDirectory,
     own: options.access?.authorizer,
     awaitsMaster,
+    isClosed: options.access?.isClosed,
     log,
   });
   const { access, withKey } = openAccess(state, { ...options.access, authorizer: acls });

@@ -27,14 +27,14 @@ export function inputRoute({ state, access, take }: InputOptions): Route {
     method: 'POST',
     path: '/input',
     async handle(exchange) {
+      const subject = access.authenticate(exchange, 'readwrite');
+      if (subject === REFUSED) return;
       const query = new URLSearchParams(exchange.request.query);
       const framework = state.frameworks.get(query.get('framework_id') as FrameworkId);
       const executor = framework?.executors.get(query.get('executor_id') as ExecutorId);
       const position = Number(query.get('position') ?? 0);
       if (!Number.isSafeInteger(position) || position < 0) return respondText(exchange, 400, 'Invalid position');
       if (executor === undefined) return respondText(exchange, 410, 'The command has ended');
-      const subject = access.authenticate(exchange, 'readwrite');
-      if (subject === REFUSED) return;
       if (!mayViewPart(access, subject, 'ATTACH_CONTAINER_INPUT', executor.framework.info, userOf(executor))) {
         return respondText(exchange, 403, '403 Forbidden.');
       }

@@ -60,6 +60,11 @@ export interface NativeAddon extends Partial<FileCalls> {
    * returns 0 or an errno value. Older addons lack this function.
    */
   readonly admitUsers?: (descriptor: number, uids: Float64Array) => number;
+  /**
+   * Looks up a TCP socket by its two addresses, each followed by NUL, and their ports; without such a connection, the
+   * socket that listens on the local end. Writes its state, uid, inode and cgroup id; returns 0 or an errno value.
+   */
+  readonly findSocket: (addresses: Uint8Array, localPort: number, remotePort: number, found: Float64Array) => number;
 }
 
 /**

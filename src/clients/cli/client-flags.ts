@@ -5,11 +5,12 @@ import { CLIENT_ACCESS } from '../../daemon/settings/access-settings.js';
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../daemon/settings/config.js';
+import type { AgentAccess } from '../../framework/task/shell/agent-reader.js';
 import { credentialOfClient, type PrincipalSecret } from '../../platform/settings/credentials.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../daemon/settings/tls-settings.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
+import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
 import type { SavedContext } from './contexts/saved-contexts.js';
-import type { AgentAccess } from './tasks/agent-files.js';
 import type { CommandContext } from './context.js';
 import { type ChosenContext, chooseContext, hasCredential, withCertificates } from './contexts/choose-cluster.js';
 import { clientFor, type MasterClient } from './master-client.js';
@@ -113,5 +114,10 @@ export function clientOf(
   const given = chosen?.master ?? flags.master;
   const source = given === undefined ? 'METE_MASTER' : name;
   const place = MASTERS.read((given ?? context.environment['METE_MASTER']) || DEFAULT_MASTER, source);
-  return clientFor(place, credential, tlsOf(flags, context, place), name, cancel, timeoutMs);
+  const tls = tlsOf(flags, context, place);
+  // A job's token goes only to its own master, or to one that the job's authority has certified.
+  const { METE_LEADER: leader, [DRIVER_TOKEN_VARIABLE]: token } = context.environment;
+  const isOwnMaster = tls === null ? given !== undefined && given === leader : tls.verify !== 'none' && chosen === null;
+  const isJob = token !== undefined && isOwnMaster && tls?.material.identity == null;
+  return clientFor(place, credential ?? (isJob ? { token } : null), tls, name, cancel, timeoutMs);
 }

@@ -3,12 +3,13 @@ import type { ErrorFacts } from '../../base/error-facts.js';
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
 import { sleep } from '../../base/wait.js';
-import { basicAuthorization, type PrincipalSecret } from '../../platform/settings/credentials.js';
+import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
 import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { explainTls } from '../../platform/tls/tls-errors.js';
+import type { Credential } from '../../platform/transport/credentialed-transport.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
 import { hintAtOwnAddress } from './reach-master.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
@@ -55,7 +56,7 @@ export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
  */
 export function clientFor(
   place: MasterLocator,
-  credential: PrincipalSecret | null,
+  credential: Credential | null,
   tls: TlsIdentity | null,
   flagName = '--master',
   cancel?: AbortSignal,
@@ -127,7 +128,7 @@ async function firstResponse<T>(
 /** A client of the master at `host:port` with its own timeout; `cancel` as above. */
 export function clientAt(
   address: string,
-  credential: PrincipalSecret | null,
+  credential: Credential | null,
   timeoutMs: number,
   tls: TlsIdentity | null = null,
   cancel?: AbortSignal,
@@ -152,13 +153,21 @@ function accessDenied(
   if (facts.kind === 'CERTIFICATE_REJECTED') {
     const cause = printableCell([facts.cause, facts.hint].filter(Boolean).join('; ').slice(0, 500));
     const reason = `the master at ${address} rejects the certificate: ${cause}`;
-    const hint = 'set --tls-cert and --tls-key to a certificate for users';
+    const hint = 'use mete join, or set --tls-cert and --tls-key to a certificate for users';
     return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: tls?.files?.cert, reason, hint, facts });
   }
   const signIn = 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential';
+  if (
+    facts.kind === 'PRINCIPAL_REQUIRED' &&
+    facts.cause !== undefined &&
+    (credential === null || 'token' in credential || status !== 401)
+  ) {
+    const detail = { field: 'master', value: address, reason: printableCell(facts.cause.slice(0, 500)), facts };
+    return new MeteError('NOT_AUTHENTICATED', { ...detail, hint: 'then run the mete join that it prints' });
+  }
   if (status === 401) {
     const reason = `authentication with the master at ${address} failed`;
-    if (credential === null) {
+    if (credential === null || 'token' in credential) {
       const hint = tls === null ? signIn : `set --tls-cert and --tls-key; or ${signIn}`;
       return new MeteError('NOT_AUTHENTICATED', { field: 'master', value: address, reason, hint });
     }
@@ -212,7 +221,7 @@ interface RequestOptions {
   readonly redirects?: number;
   /** The election servers have named this master as the leader. */
   readonly isElected?: boolean;
-  readonly credential: PrincipalSecret | null;
+  readonly credential: Credential | null;
   /** The flag or context with the address of the master, for errors. */
   readonly flagName: string;
   readonly timeoutMs: number;
@@ -282,7 +291,7 @@ async function request(address: string, path: string, options: RequestOptions, b
     cancel?.throwIfAborted();
     const cause = error instanceof Error ? (error.cause ?? error) : error;
     const reason = `no response from a master (${cause instanceof Error ? cause.message : String(cause)})`;
-    const ofTls = cause instanceof Error && tls !== null ? explainTls(cause, 'server')?.hint : undefined;
+    const ofTls = cause instanceof Error ? explainTls(cause, 'server')?.hint : undefined;
     const hint = ofAddress ?? ofTls ?? (deadline.signal.aborted ? SILENT_HINT : undefined);
     if (hint === undefined) return unavailable(reason, error);
     return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
@@ -302,7 +311,9 @@ async function request(address: string, path: string, options: RequestOptions, b
     const headers = {
       accept: 'application/json',
       ...(path.startsWith('/session/') ? { [UI_HEADER]: '1' } : {}),
-      ...(credential === null ? {} : { authorization: basicAuthorization(credential) }),
+      ...(credential === null
+        ? {}
+        : { authorization: 'token' in credential ? `Bearer ${credential.token}` : basicAuthorization(credential) }),
       ...(body === undefined || isRaw ? {} : { 'content-type': 'application/json' }),
     };
     const call = body === undefined ? {} : { method: 'POST', body: isRaw ? body : JSON.stringify(body) };

@@ -90,6 +90,11 @@ export const GROUPS: readonly Group[] = [
   },
   {
     heading: CLUSTER,
+    commands: ['invite', 'join', 'members', 'revoke', 'ui'],
+    load: async () => (await import('./members/commands.js')).addMemberCommands,
+  },
+  {
+    heading: CLUSTER,
     commands: ['context'],
     load: async () => (await import('./contexts/commands.js')).addContextCommands,
   },

@@ -3,8 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import { ownUser } from '../../base/own-user.js';
+import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
 import type { JobRecord, JobRecordsJson } from '../../protocol/job-records.js';
-import { clientOf, contextOf } from '../cli/client-flags.js';
+import { type ClientFlags, clientOf, contextOf } from '../cli/client-flags.js';
 import type { CommandContext } from '../cli/context.js';
 import { defaultUser } from '../cli/default-user.js';
 import type { MasterClient } from '../cli/master-client.js';
@@ -29,11 +30,22 @@ export async function* attempts(signal?: AbortSignal): AsyncGenerator<number> {
   }
 }
 
+/**
+ * The flags of the commands within a job. A job on another machine than its master cannot use the default address, or
+ * one on loopback. A job with a token does not use a context, whose files belong to the account that has submitted it.
+ */
+export function clusterFlags(context: CommandContext): ClientFlags {
+  const { METE_LEADER: master, METE_MASTER: given = '', [DRIVER_TOKEN_VARIABLE]: token } = context.environment;
+  if (master === undefined) return {};
+  const isLocal =
+    given === ''
+      ? token !== undefined || contextOf({}, context) === null
+      : /^(?:localhost|127\.[\d.]+)(?::\d+)?$/.test(given);
+  return isLocal ? { master } : {};
+}
+
 export function connect(context: CommandContext, retryMs = RETRY_MS, signal?: AbortSignal): MasterClient {
-  // A job on another machine than its master cannot use the default address, or one on loopback.
-  const { METE_LEADER: leader, METE_MASTER: given = '' } = context.environment;
-  const isLocal = given === '' ? contextOf({}, context) === null : /^(?:localhost|127\.[\d.]+)(?::\d+)?$/.test(given);
-  const request = clientOf(isLocal && leader !== undefined ? { master: leader } : {}, context, '--master', signal);
+  const request = clientOf(clusterFlags(context), context, '--master', signal);
   return async (path, body) => {
     for await (const waitedMs of attempts(signal)) {
       try {

@@ -4,9 +4,10 @@ import { errorMessage, MeteError } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
 import { accessOf } from '../cli/client-flags.js';
 import type { CommandContext } from '../cli/context.js';
+import { readerOf } from '../cli/tasks/agent-files.js';
 import { openSession, type Session } from '../cli/tasks/agent-session.js';
 import { findContainer, type TaskContainer } from '../cli/tasks/exec.js';
-import { attempts, connect, readJobs } from './cluster.js';
+import { clusterFlags, attempts, connect, readJobs } from './cluster.js';
 import { SlurmError } from './errors.js';
 import { StepChannel } from './step-channel.js';
 import type { Order, Report } from './step-messages.js';
@@ -121,7 +122,11 @@ export class RemoteLink implements NodeLink {
 
     const opening = openSession({
       agent: this.container.agent,
-      access: accessOf({}, this.context),
+      reader: readerOf(
+        this.container.agent,
+        accessOf(clusterFlags(this.context), this.context),
+        connect(this.context, 0, this.closing.signal),
+      ),
       parent: this.container.parent,
       command: { shell: false, value: words[0]!, arguments: words, environment: { variables: [] } },
       size: null,

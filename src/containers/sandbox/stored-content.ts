@@ -57,7 +57,8 @@ export function storeOrigin(source: StoreSource, digest: string, { space, ticket
 
       const url = `${source.tls === null ? 'http' : 'https'}://${master}/store/contents/${digest}/${object}`;
       const headers = { [TICKET_HEADER]: `${space}:${ticket}` };
-      return sendRequest(source.tls, url, { headers, signal, server: 'master' });
+      // The agent has judged the listener when it registered.
+      return sendRequest(source.tls, url, { headers, signal, server: 'master', checksListener: false });
     },
   };
 }

@@ -110,6 +110,8 @@ export const MASTER_ACCESS = {
 export const AGENT_ACCESS = {
   ...COMMON,
   acls: optional(ACLS, "access control rules (docs/operate/authorization.md) that apply besides the master's", 'acls'),
+  token: optional(TEXT, 'token with which this machine joins the cluster (mete invite --agent); a restart needs none'),
+  tokenFile: optional(FILE, 'file that contains the token, instead of --token'),
   secretDir: optional(PATH, 'directory with the secrets that tasks may reference, one file each; default: none'),
   authenticateHttpExecutors: setting(
     FLAG,

@@ -51,11 +51,10 @@ export const ELECTION_SETTINGS = {
   ),
 };
 
-/** Silences warnings.ts. */
 export const INSECURE = setting(
   FLAG,
   false,
-  'do not warn at start that clients need no authentication, or that tasks may run as root',
+  'admit everyone who reaches the port, also in clear text; configured TLS, authentication and ACLs still apply',
 );
 
 const ADVERTISED_PORT = integer({ min: 1, max: 65_535 });

@@ -160,6 +160,7 @@ const JOBS = {
 
 const ELECTION = {
   zk: optional(ENSEMBLE, 'servers of ZooKeeper or etcd for leader election; default: no standby masters', 'zk'),
+  zkTrusted: setting(FLAG, false, 'accept servers of --zk on other machines that need no password or certificate'),
   ...ELECTION_SETTINGS,
   quorum: optional(
     integer({ min: 1, max: 1_000 }),

@@ -26,7 +26,7 @@ export const TLS_SETTINGS = {
     false,
     'reject certificates that do not say whether they are for a master, an agent or a user',
   ),
-  tlsSupportDowngrade: setting(FLAG, false, 'also accept connections without TLS, while a cluster is changed to TLS'),
+  tlsSupportDowngrade: setting(FLAG, false, 'also accept clear text from other machines, as PyMesos needs'),
 };
 
 type TlsConfiguration = Partial<Config<typeof TLS_SETTINGS>>;

@@ -1,5 +1,5 @@
 /** Settings of `mete up`: a cluster on this machine. */
-import { ALLOWED_HOSTS } from './access-settings.js';
+import { ALLOWED_HOSTS, MASTER_ACCESS } from './access-settings.js';
 import { RESOURCES } from './cluster-types.js';
 import { ENGINE_SETTINGS, INSECURE, LOG_SETTINGS, TRANSPORT_SETTINGS } from './common-settings.js';
 import type { Config } from './config.js';
@@ -12,6 +12,7 @@ export const UP_SETTINGS = {
   ip: setting(TEXT, '127.0.0.1', 'address to listen on'),
   port: setting(PORT, 5050, 'port of the master; 0: any free port'),
   insecure: INSECURE,
+  operators: MASTER_ACCESS.operators,
   ...ALLOWED_HOSTS,
   workDir: optional(PATH, 'directory for logs and sandboxes; default: a temporary one, removed at exit', 'work_dir'),
   ...ENGINE_SETTINGS,

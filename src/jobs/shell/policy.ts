@@ -31,6 +31,10 @@ export interface Trust {
   readonly credentials?: Credentials | undefined;
   readonly sessionKey?: Uint8Array | undefined;
   readonly tls?: TlsIdentity | null | undefined;
+  /** Clients without a principal need a credential, too. */
+  readonly isClosed?: boolean | undefined;
+  /** The master's own authority in PEM, if clients on other machines must trust it. */
+  readonly authority?: string | undefined;
 }
 
 /** A label of the job sets the priority of its tasks, too. */
@@ -188,7 +192,8 @@ export class JobPolicy {
   private credentialRefusal({ principal, credential }: Submitter): string | null {
     if (principal === null) return null;
     const { credentials, tls } = this.trust;
-    if (credential === BY_PASSWORD || !this.hasCertificates) {
+    // Jobs from before the master made its own authority record no credential.
+    if (credential === BY_PASSWORD || !this.hasCertificates || (credential === undefined && tls?.files === undefined)) {
       const isRemoved = credentials !== undefined && credentials.size > 0 && !credentials.has(principal);
       return isRemoved ? `${principal} is no longer in the master's --credentials` : null;
     }

@@ -212,8 +212,7 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
       // A workflow would act on the outdated result of a job. For services, see `serviceReads`.
       if (jobs.catchingUp !== null && !path.startsWith('/services')) await jobs.catchingUp;
 
-      const { certificate } = exchange.request;
-      const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
+      const used = access.identityOf(exchange.request).certificateId ?? BY_PASSWORD;
       const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;
       const session = new JobSession(jobs, access.authorizer, { principal, credential });
       await handle(exchange, session, name, new QueueView(options.state, method === 'GET'));

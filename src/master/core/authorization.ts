@@ -326,9 +326,9 @@ export function frameworkUserRefusal(state: MasterState, link: LinkRecord, { use
   );
 }
 
-/** Why the certificate of a peer does not permit it to be an agent or a framework. */
-function certificateRefusal({ principal, purposes }: LinkRecord, wanted: Purpose): Refusal {
-  return principal === null ? null : purposeRefusal({ name: principal, purposes }, wanted);
+/** Why a peer may not be an agent or a framework: it is no member, or its certificate or token is for something else. */
+function certificateRefusal({ principal, purposes, refusal }: LinkRecord, wanted: Purpose): Refusal {
+  return refusal ?? purposeRefusal({ name: principal ?? '', purposes }, wanted);
 }
 
 /** Why the principal of a framework is rejected. A framework may omit its principal if it is authenticated. */

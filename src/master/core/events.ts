@@ -137,6 +137,8 @@ export type MasterEvent =
       readonly purposes?: readonly Purpose[];
       /** True for a framework of the v1 API; absent for other peers. */
       readonly isV1?: boolean;
+      /** Why the peer is no member of a closed cluster. A later event for its password or token replaces this one. */
+      readonly refusal?: string;
     }
   /**
    * Launched tasks could not be sent to their agent: the message exceeds the frame size limit or the agent's version

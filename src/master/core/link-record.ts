@@ -13,6 +13,8 @@ export interface RecordOfLink<Owner> {
   isAuthenticated: boolean;
   /** Whether the peer is a framework of the v1 API. */
   isV1?: boolean | undefined;
+  /** Why the peer may neither subscribe nor register. */
+  refusal?: string | undefined;
   /** The purposes that the peer's certificate allows: master, agent or user. If absent, all are allowed. */
   purposes?: readonly Purpose[] | undefined;
 }

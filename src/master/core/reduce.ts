@@ -186,7 +186,8 @@ function linkAuthenticated(state: MasterState, event: Extract<MasterEvent, { typ
   link.principal = event.principal;
   link.purposes = event.purposes;
   link.isV1 = event.isV1;
-  link.isAuthenticated = true;
+  link.refusal = event.refusal;
+  link.isAuthenticated = event.refusal === undefined;
 }
 
 function messageReceived(

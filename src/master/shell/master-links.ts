@@ -33,6 +33,8 @@ export interface MasterLinkOptions {
   readonly credentials?: Credentials | undefined;
   /** Validates the tokens of the drivers of modules. */
   readonly readToken?: LinkAuthenticatorOptions['readToken'];
+  /** Why a connection is not admitted by its socket or certificate; null if it is. Absent: all are. */
+  readonly refusalOf?: ((link: Link) => string | null) | undefined;
   readonly authenticationTimeoutMs?: number | undefined;
   /** Failed authentications, shared with HTTP. */
   readonly failures?: FailureLimit | undefined;
@@ -148,7 +150,7 @@ export function createLinks(
   return links;
 }
 
-type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'isV1' | 'purposes'>;
+type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'isV1' | 'purposes' | 'refusal'>;
 
 /** Accepts connections, both native and of the v1 API. */
 export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, runner: MasterRunner): LinkAcceptors {
@@ -162,8 +164,10 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       opened(id, link);
+      const refusal = options.refusalOf?.(link) ?? null;
+      if (refusal !== null) authenticated(id, null, { refusal });
       return guard(handlers, (subject, purposes) => {
-        const stated = purposes === undefined ? {} : { purposes };
+        const stated = purposes === undefined ? {} : { purposes, ...(refusal === null ? {} : { refusal }) };
         if (typeof subject === 'string') authenticated(id, subject, stated);
         else authenticated(id, subject?.claims['sub'] ?? null, { purposes: ['user'] });
       });

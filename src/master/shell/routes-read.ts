@@ -191,6 +191,10 @@ export function readRoutes(options: ReadOptions): Route[] {
     },
   });
   const large = (path: string, view: View): Route => json(path, view, { isShared: true });
+  const forPeers = (route: Route): Route => ({
+    ...route,
+    handle: (exchange, parameters) => (access.admitsPeer(exchange) ? route.handle(exchange, parameters) : undefined),
+  });
   const { sorterStatus } = options;
   const ofSettings = { anyMaster: true, permission: ['VIEW_FLAGS'] } as const;
   const { authorizer } = access;
@@ -267,11 +271,11 @@ export function readRoutes(options: ReadOptions): Route[] {
       READ_WRITE,
     ),
     mastersRoute(options),
-    json('/masters/self', () => whole(options.roster?.ownReport() ?? {}), PUBLIC),
+    forPeers(json('/masters/self', () => whole(options.roster?.ownReport() ?? {}), PUBLIC)),
     permissionsRoute(context, leadershipStatus),
     ...metricsRoutes(context, quickMetrics, json),
     ...(options.printMetrics === undefined ? [] : [typedMetricsRoute(context, options.printMetrics)]),
-    { method: '*', path: '/redirect', handle: (exchange) => redirect(exchange, context, leadershipStatus()) },
+    forPeers({ method: '*', path: '/redirect', handle: (exchange) => redirect(exchange, context, leadershipStatus()) }),
   ];
 }
 

@@ -8,6 +8,7 @@ import { createRouter, type Route } from '../../platform/http/router.js';
 import { sessionRoutes } from '../../platform/http/session-routes.js';
 import { SharedReads } from '../../platform/http/shared-reads.js';
 import { withSameOrigin } from '../../platform/http/same-origin.js';
+import { signInLinkRoutes } from '../../platform/http/sign-in-links.js';
 import { createFiles, fixedRoots } from '../../platform/http/virtual-files.js';
 import { webRoutes } from '../../platform/http/web-routes.js';
 import type { LoggingLevel } from '../../platform/telemetry/logging-level.js';
@@ -24,11 +25,13 @@ import {
   mayToggleLevel,
   REFUSED,
 } from '../../platform/http/access.js';
-import { agentTokenRoute } from './agent-keys.js';
+import { agentRoutes } from './agent-routes.js';
 import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
 import type { MasterRoster } from './master-roster.js';
+import type { Membership } from './members/membership.js';
+import { memberRoutes } from './members/routes.js';
 import { createOperatorRequests } from './operator-requests.js';
 import type { RecentUse } from './recent-use.js';
 import { readRoutes } from './routes-read.js';
@@ -62,6 +65,10 @@ export interface RouteOptions {
   readonly leadershipStatus?: () => LeadershipStatus;
   readonly roster?: MasterRoster;
   readonly access?: AccessOptions;
+  /** Absent: the master has no authority of its own. */
+  readonly membership?: Membership | null;
+  /** The `host:port` in invitations. */
+  readonly address?: string;
   /** Files and directories that can be read over HTTP, by their virtual paths. */
   readonly files?: ReadonlyMap<string, string>;
   /** Directory of the web UI; absent: no web UI. */
@@ -88,7 +95,17 @@ function countItems({ agents, frameworks }: MasterState): number {
 }
 
 export function createRoutes(options: RouteOptions): ExchangeHandler {
-  const { state, driver, nowMs, version, level, log, leadershipStatus = STANDALONE } = options;
+  const {
+    state,
+    driver,
+    nowMs,
+    version,
+    level,
+    log,
+    leadershipStatus = STANDALONE,
+    membership = null,
+    address = '',
+  } = options;
   // Half of the transport's limit: beyond that limit the transport closes a stream without notice.
   const maxBufferedBytes = options.limits.maxBufferedBytes / 2;
   const access = createAccess({ authorizer: state.authorizer, ...options.access });
@@ -121,7 +138,9 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       : authorizeRequest(access, exchange, 'readonly', 'ACCESS_MESOS_LOG');
   const pages: Route[] = [
     ...sessionRoutes(access),
-    agentTokenRoute(state, driver.agentKeys, access, nowMs),
+    ...signInLinkRoutes(access),
+    ...agentRoutes({ state, keys: driver.agentKeys, access, authority: membership?.authority, nowMs }),
+    ...memberRoutes({ membership, address, state, access, leadershipStatus }),
     ...options.jobRoutes(access),
     ...webRoutes(options.webuiDir, (exchange) => canServeWebUi(exchange, leadershipStatus())),
   ];
@@ -153,6 +172,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     level,
     mayRead: canRead,
     mayToggle: canToggle,
+    isPeer: (exchange) => access.admitsPeer(exchange),
     audit: access.audit,
     id: 'master',
     paths,

@@ -7,8 +7,12 @@ export async function respondBytes(
   exchange: Exchange,
   contentType: string,
   pieces: AsyncIterable<Uint8Array>,
+  {
+    status = 200,
+    headers = {},
+  }: { readonly status?: number; readonly headers?: Readonly<Record<string, string>> } = {},
 ): Promise<void> {
-  const stream = exchange.stream(200, { 'content-type': contentType });
+  const stream = exchange.stream(status, { ...headers, 'content-type': contentType });
   const drain = createDrain(stream, IDLE_TIMEOUT_MS);
   let isGone = exchange.request.method === 'HEAD';
   exchange.onAborted(() => {

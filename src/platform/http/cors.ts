@@ -1,7 +1,7 @@
 /**
- * Cross-origin requests (CORS): the web UI is served by the master and sends requests to agents. A page can read what
- * any client can read, as with `?jsonp=`. Browsers do not send stored credentials; a page must add them itself. Only
- * the GET endpoints used by the web UI are allowed.
+ * Cross-origin requests (CORS): the web UI is served by the master and sends requests to agents. A page must add a
+ * credential itself: browsers send no stored one, and a request of another page gains nothing by its socket. Only the
+ * GET endpoints used by the web UI are allowed.
  */
 import { type Exchange, type ExchangeHandler, withResponses } from '../../base/exchange.js';
 

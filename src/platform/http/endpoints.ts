@@ -20,6 +20,11 @@ const WITH_JSON: ReadonlySet<string> = new Set([
 /** Mesos answers longer paths of this endpoint with 404. */
 const REDIRECT = /\/redirect$/;
 
+/** Whether everybody may read a path of a closed master or agent. */
+export function isPublicPath(path: string): boolean {
+  return /^(?:\/master|\/slave\(1\))?\/(?:health|version)$/.test(path);
+}
+
 /** The routes of the endpoints of the process `id`, such as `master`, and of those that only exist at the root. */
 export function endpointRoutes(id: string, endpoints: readonly Route[], atRoot: readonly Route[]): Route[] {
   const withJson = endpoints.filter(({ path }) => WITH_JSON.has(path));

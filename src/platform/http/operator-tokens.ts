@@ -1,37 +1,52 @@
 /**
- * Tokens with which the web UI reads from an agent as the principal that is signed in at the master. The agent gives
+ * Tokens with which a client of the master uses an agent as the same principal, without a credential for it. The agent gives
  * the master a key for them when it registers (`agentKey`), so it needs no passwords. The key is new after each start
  * of the agent and signs nothing else: no token of an executor is valid here, and none of these where executors
  * authenticate.
  */
-import type { Authenticator } from './access.js';
+import { LOCAL_OPERATOR } from '../../base/local-peer.js';
+import { type Authenticator, subjectOfName } from './access.js';
 import { readToken, signToken } from './json-web-token.js';
 
 /** The web UI renews tokens after half of this time. The rest is for clocks that differ. */
 const LIFE_SECONDS = 10 * 60;
 
-/** Signs a token for the requests of a principal to an agent. */
-export function signOperatorToken(principal: string, agentId: string, key: Uint8Array, nowMs: number): string {
+/** Signs a token for the requests of a principal to an agent. Only one that `mayWrite` starts commands or sends input. */
+export function signOperatorToken(
+  principal: string | null,
+  agentId: string,
+  key: Uint8Array,
+  nowMs: number,
+  mayWrite = false,
+): string {
   const exp = Math.floor(nowMs / 1000) + LIFE_SECONDS;
-  return signToken({ sub: principal, aud: agentId, exp }, key);
+  return signToken(
+    { sub: principal ?? LOCAL_OPERATOR, aud: agentId, exp, ...(mayWrite ? { scope: 'write' } : {}) },
+    key,
+  );
 }
 
-/** Accepts the tokens for an agent. They are for reading only: they start no commands. */
+/** Accepts the tokens for an agent. */
 export function operatorTokens(
   key: Uint8Array,
   agentId: () => string | undefined,
   nowMs: () => number = Date.now,
 ): Authenticator {
   return {
-    realms: new Set(['readonly']),
-    authenticate({ headers: { authorization = '' } }) {
+    realms: new Set(['readonly', 'readwrite']),
+    authenticate({ headers: { authorization = '' } }, realm) {
       const token = /^bearer +(\S+)$/i.exec(authorization)?.[1];
       if (token === undefined) return { challenge: '' };
       const claims = readToken(token, key, nowMs());
-      if (typeof claims === 'string') return { challenge: '', reason: claims };
-      const { sub, aud, exp } = claims;
+      const isRead = realm.endsWith('readonly');
+      // Executors have tokens for the other realm, too.
+      if (typeof claims === 'string') return isRead ? { challenge: '', reason: claims } : { challenge: '' };
+      const { sub, aud, exp, scope } = claims;
+      if (!isRead && scope !== 'write') return { challenge: '' };
+
       const isForAgent = sub !== undefined && exp !== undefined && aud !== undefined && aud === agentId();
-      return isForAgent ? { subject: sub } : { challenge: '', reason: 'the token is not for operators of this agent' };
+      if (isForAgent) return { subject: subjectOfName(sub), by: 'derived' };
+      return { challenge: '', reason: 'the token is not for operators of this agent' };
     },
   };
 }

@@ -24,6 +24,8 @@ export interface ProcessRoutesOptions {
   /** Authorize reads and changes of the logging level; they send the response to rejected requests. */
   readonly mayRead: (exchange: Exchange) => boolean;
   readonly mayToggle: (exchange: Exchange) => boolean;
+  /** The same for endpoints that Mesos serves without authentication. */
+  readonly isPeer: (exchange: Exchange) => boolean;
   readonly audit: RequestAudit;
   /** The ID of the process in Mesos: `master`, `slave(1)`. */
   readonly id: string;
@@ -86,13 +88,15 @@ const REFUSALS: readonly (readonly [path: string, text: string])[] = [
 
 /** The routes of a process; as in Mesos, only at the root. */
 export function processRoutes(options: ProcessRoutesOptions): Route[] {
-  const { metrics, level, mayRead, mayToggle, audit, id } = options;
+  const { metrics, level, mayRead, mayToggle, isPeer, audit, id } = options;
   const stats = (exchange: Exchange): Promise<void> => {
     const all = metrics();
     const shown = Object.fromEntries(STATS.map(([name, metric]) => [name, all[metric] ?? 0]));
     return respondPieces(exchange, [JSON.stringify(shown)]);
   };
   const get = (path: string, handle: Route['handle']): Route => ({ method: 'GET', path, handle });
+  const ofPeers = (path: string, handle: Route['handle']): Route =>
+    get(path, (exchange, parameters) => (isPeer(exchange) ? handle(exchange, parameters) : undefined));
   return [
     get('/system/stats.json', (exchange) => (mayRead(exchange) ? stats(exchange) : undefined)),
     get('/logging/toggle', (given) => {
@@ -101,9 +105,9 @@ export function processRoutes(options: ProcessRoutesOptions): Route[] {
       const exchange = wanted === null ? given : audit.watch(given, entry);
       if (mayToggle(exchange)) toggle(exchange, level);
     }),
-    get('/help', (exchange) => help(options, exchange, '')),
-    get('/help/*', (exchange, parameters) => help(options, exchange, parameters['*']!)),
-    get('/__processes__', (exchange) => respondPieces(exchange, [JSON.stringify([{ id, events: [] }])])),
-    ...REFUSALS.map(([path, text]) => get(path, (exchange) => respondText(exchange, 400, text))),
+    ofPeers('/help', (exchange) => help(options, exchange, '')),
+    ofPeers('/help/*', (exchange, parameters) => help(options, exchange, parameters['*']!)),
+    ofPeers('/__processes__', (exchange) => respondPieces(exchange, [JSON.stringify([{ id, events: [] }])])),
+    ...REFUSALS.map(([path, text]) => ofPeers(path, (exchange) => respondText(exchange, 400, text))),
   ];
 }

@@ -37,6 +37,21 @@ export function isSameOrigin({ headers }: Pick<ExchangeRequest, 'headers'>): boo
   return wanted !== null && [host, ...forwarded.split(',')].some((name) => hostOf(scheme, name) === wanted);
 }
 
+/** Whether a page of another origin could read the response. It cannot read a document to which it only links. */
+export function isReadByOtherPage({ method, headers }: Pick<ExchangeRequest, 'method' | 'headers'>): boolean {
+  return !isSameOrigin({ headers }) && !(method === 'GET' && headers['sec-fetch-dest'] === 'document');
+}
+
+/**
+ * Whether the response may become a script of another page, with `?jsonp=`. A browser sends neither `Origin` nor, to
+ * most hosts without TLS, `Sec-Fetch-Site` for a script. `isStrict`: only the latter proves that no such page asks.
+ */
+export function mayBeScriptOfPage({ query, headers }: ExchangeRequest, isStrict: boolean): boolean {
+  if (query === '' || !new URLSearchParams(query).has('jsonp')) return false;
+  if (headers['sec-fetch-site'] !== undefined) return !isSameOrigin({ headers });
+  return isStrict || headers['referer'] !== undefined || headers['user-agent']?.startsWith('Mozilla/') === true;
+}
+
 function respondForbidden(exchange: Exchange): void {
   const { origin = 'another site' } = exchange.request.headers;
   const hint = 'Behind a reverse proxy, forward the Host header or set X-Forwarded-Host.';

@@ -1,7 +1,8 @@
 /**
  * Sessions of the web UI: a cookie instead of the secret in each request. The cookie names the principal and is signed
  * with a key that all masters have. So a session survives the master that opened it, if the browser reaches the next
- * one by the same host name. It ends at sign-out, after 12 hours, and when a secret changes.
+ * one by the same host name. It ends at sign-out, after 12 hours, when a secret changes, and when
+ * the certificate for which it was opened is revoked.
  *
  * A browser adds the cookie to requests of all pages of this host, whatever their port. So it counts only with a header
  * that other pages cannot add (UI_HEADER), and for downloads, which are links without headers.
@@ -10,7 +11,7 @@ import { createHmac, randomBytes, scryptSync, timingSafeEqual } from 'node:crypt
 import { type ExchangeRequest, UI_HEADER } from '../../base/exchange.js';
 import { RecentMap } from '../../base/recent-map.js';
 import { derivedFrom } from '../tls/live-credentials.js';
-import type { Credentials } from '../tls/password-hash.js';
+import { type Credentials, hasPlainSecrets } from '../tls/password-hash.js';
 
 const LIFE_SECONDS = 12 * 60 * 60;
 /** Sign-outs to remember; only clients with a valid cookie can add one. */
@@ -22,9 +23,13 @@ const KEY_COST = 2 ** 12;
 
 const DOWNLOAD = /\/files\/download(?:\.json)?$/;
 
-interface Session {
-  readonly id: string;
+export interface SessionOwner {
   readonly principal: string;
+  readonly certificateId?: string | undefined;
+}
+
+interface Session extends SessionOwner {
+  readonly id: string;
   readonly untilMs: number;
 }
 
@@ -39,7 +44,7 @@ export function isOfUi({ headers }: ExchangeRequest): boolean {
  * enough to sign a cookie.
  */
 export function deriveKey(credentials: Credentials, of: string): Buffer {
-  if ([...credentials.values()].some((secret) => typeof secret !== 'string')) return randomBytes(KEY_BYTES);
+  if (!hasPlainSecrets(credentials)) return randomBytes(KEY_BYTES);
   const sorted = [...credentials].sort(([a], [b]) => (a < b ? -1 : 1));
   return scryptSync(JSON.stringify(sorted), `mete ${of} sessions`, KEY_BYTES, { N: KEY_COST });
 }
@@ -55,6 +60,7 @@ export class WebSessions {
     private readonly nowMs: () => number,
     of: 'master' | 'agent' = 'master',
     sessionKey?: Uint8Array,
+    private readonly isRevoked: (certificateId: string) => boolean = () => false,
   ) {
     this.keyOf = derivedFrom(credentials, () => {
       if (sessionKey === undefined) return deriveKey(credentials, of);
@@ -63,17 +69,23 @@ export class WebSessions {
   }
 
   /** Opens a session for an authenticated principal. Returns the value of `Set-Cookie`. */
-  open(request: ExchangeRequest, principal: string): string {
+  open(request: ExchangeRequest, principal: string, certificateId?: string): string {
     const until = Math.floor(this.nowMs() / 1000) + LIFE_SECONDS;
     const name = Buffer.from(principal).toString('base64url');
-    const content = `${until}.${randomBytes(ID_BYTES).toString('base64url')}.${name}`;
+    const id = [randomBytes(ID_BYTES).toString('base64url'), certificateId ?? []].flat().join('~');
+    const content = `${until}.${id}.${name}`;
     return this.cookie(request, `${content}.${this.sign(content, principal).toString('base64url')}`, LIFE_SECONDS);
   }
 
   /** The principal of a request; null without a valid session. */
   principalOf(request: ExchangeRequest): string | null {
-    if (!isOfUi(request) && !(request.method === 'GET' && DOWNLOAD.test(request.path))) return null;
-    return this.sessionOf(request)?.principal ?? null;
+    return this.find(request)?.principal ?? null;
+  }
+
+  find(request: ExchangeRequest): SessionOwner | null {
+    return isOfUi(request) || (request.method === 'GET' && DOWNLOAD.test(request.path))
+      ? this.sessionOf(request)
+      : null;
   }
 
   /** Ends the session of a request. Returns the `Set-Cookie` that removes its cookie. */
@@ -84,7 +96,7 @@ export class WebSessions {
   }
 
   private sessionOf({ headers }: ExchangeRequest): Session | null {
-    if (this.credentials.size === 0 || headers['cookie'] === undefined) return null;
+    if (headers['cookie'] === undefined) return null;
     const name = `${this.cookieName()}=`;
     const cookie = headers['cookie']
       .split(';')
@@ -100,7 +112,9 @@ export class WebSessions {
     const wanted = this.sign(`${until}.${id}.${name}`, principal);
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return null;
     const untilMs = Number(until) * 1000;
-    return this.nowMs() < untilMs && !this.ended.has(id) ? { id, principal, untilMs } : null;
+    const [, certificateId] = id.split('~');
+    const hasEnded = this.ended.has(id) || (certificateId !== undefined && this.isRevoked(certificateId));
+    return this.nowMs() < untilMs && !hasEnded ? { id, principal, certificateId, untilMs } : null;
   }
 
   private sign(content: string, principal: string): Buffer {
@@ -116,7 +130,7 @@ export class WebSessions {
 
   /** The browser names the scheme of the page in `Origin`, also behind a proxy that ends TLS. */
   private cookie(request: ExchangeRequest, value: string, seconds: number): string {
-    const isSecure = request.headers['origin']?.startsWith('https:') === true;
+    const isSecure = request.isSecure === true || request.headers['origin']?.startsWith('https:') === true;
     const attributes = `Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`;
     return `${this.cookieName()}=${value}; ${attributes}`;
   }

@@ -13,6 +13,7 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIP } from 'node:net';
+import { addressBytes } from '../../base/host-port.js';
 import type { PeerCertificate, Purpose } from '../../base/peer-certificate.js';
 import { bits, implicit, integer, octets, oid, pem, sequence, set, tagged, text, time, TRUE } from './der.js';
 import { dnsNamesIn, namesOfPurposes, purposesIn } from './purposes.js';
@@ -60,18 +61,6 @@ function keyIdOf(publicKey: KeyObject): Buffer {
     .subarray(0, 20);
 }
 
-/** The bytes of an IP address. */
-function addressBytes(address: string): Buffer {
-  if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number));
-  // The URL parser writes IPv4 parts in hexadecimal.
-  const [head = '', tail] = new URL(`http://[${address}]`).hostname.slice(1, -1).split('::');
-  const groups = (part: string): string[] => (part === '' ? [] : part.split(':'));
-  const first = groups(head);
-  const last = groups(tail ?? '');
-  const zeros = Array<string>(8 - first.length - last.length).fill('0');
-  return Buffer.from([...first, ...zeros, ...last].map((group) => group.padStart(4, '0')).join(''), 'hex');
-}
-
 function alternativeNames(hosts: readonly string[]): Buffer {
   const names = hosts.map((host) => (isIP(host) ? implicit(7, addressBytes(host)) : implicit(2, Buffer.from(host))));
   return extension('2.5.29.17', sequence(...names));
@@ -86,9 +75,28 @@ interface Issuer {
   readonly key: KeyObject;
 }
 
+const newKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
+
+const printKey = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+
+/** A private key in PEM. */
+export function newKey(): string {
+  return printKey(newKeyPair().privateKey);
+}
+
 function make(subject: Subject, issuer: Issuer | null, extensions: readonly Buffer[], nowMs: number): Certificate {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
-  const { name, key } = issuer ?? { name: subject.name, key: privateKey };
+  const { publicKey, privateKey } = newKeyPair();
+  const signer = issuer ?? { name: subject.name, key: privateKey };
+  return { cert: certify(publicKey, subject, signer, extensions, nowMs), key: printKey(privateKey) };
+}
+
+function certify(
+  publicKey: KeyObject,
+  subject: Subject,
+  { name, key }: Issuer,
+  extensions: readonly Buffer[],
+  nowMs: number,
+): string {
   const content = sequence(
     VERSION_3,
     integer(Buffer.concat([Buffer.from([0x40]), randomBytes(15)])),
@@ -106,8 +114,7 @@ function make(subject: Subject, issuer: Issuer | null, extensions: readonly Buff
       ),
     ),
   );
-  const pemKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
-  return { cert: pem('CERTIFICATE', signed(content, key)), key: pemKey };
+  return pem('CERTIFICATE', signed(content, key));
 }
 
 /** A certificate authority for one cluster. */
@@ -157,6 +164,11 @@ function issuerOf({ cert, key }: Certificate): Issuer {
 /** A certificate signed by an authority of `createAuthority`. */
 export function issueCertificate(authority: Certificate, subject: Subject, nowMs = Date.now()): Certificate {
   return make(subject, issuerOf(authority), extensionsOf(subject), nowMs);
+}
+
+/** The same for a key that its owner keeps. */
+export function certifyKey(authority: Certificate, publicKey: KeyObject, subject: Subject, nowMs = Date.now()): string {
+  return certify(publicKey, subject, issuerOf(authority), extensionsOf(subject), nowMs);
 }
 
 /** A certificate signed with its own key. Clients must know it. */

@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
 import type { Purpose } from '../../base/peer-certificate.js';
+import { commandsCheckListener, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
 import { explainTls } from './tls-errors.js';
 import { clientOptions, type TlsIdentity } from './tls.js';
 
@@ -17,6 +18,8 @@ export interface FetchOptions {
   readonly signal?: AbortSignal;
   /** What the certificate of the server must be for. Default: anything. */
   readonly server?: Purpose;
+  /** Whether a master in clear text on this machine must run as this user or as root. Default: as for commands. */
+  readonly checksListener?: boolean;
   /** Connections to reuse, of the URL's protocol. Default: a new one. */
   readonly pool?: Agent | undefined;
 }
@@ -71,12 +74,16 @@ export async function sendRequest(
     ...(isForm ? { 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' } : {}),
     ...(content === undefined ? {} : { 'content-length': String(Buffer.byteLength(content)) }),
     [PROGRAM_HEADER]: '1',
+    ...(server === null ? {} : ownerKeyFor(url)),
     ...options.headers,
   };
   const send = tls === null ? request : (await import('node:https')).request;
   const settings = { ...(tls === null ? {} : clientOptions(tls, server)), method, headers, signal, agent: pool };
   return new Promise((resolve, reject) => {
     const call = send(url, settings, (message) => resolve(responseOf(message, signal)));
+    // A master that takes passwords often runs under an account of its own.
+    const trustsSocket = tls === null && server === 'master' && !('authorization' in headers);
+    if (trustsSocket && (options.checksListener ?? commandsCheckListener())) refuseForeignListener(call);
     call.on('error', (error: NodeJS.ErrnoException) => {
       const explained = tls === null ? null : explainTls(error, 'server');
       reject(explained === null ? error : new Error(`${explained.reason}; ${explained.hint}`, { cause: error }));

@@ -120,3 +120,8 @@ export function isPasswordOf(password: string, { derivation: { salt, options }, 
   const { client } = keysFrom(scryptSync(password, salt, KEY_BYTES, options));
   return timingSafeEqual(digestOf(client), clientDigest);
 }
+
+/** Whether there are secrets, and no hashes, so that a key can be derived from them. */
+export function hasPlainSecrets(credentials: Credentials): boolean {
+  return credentials.size > 0 && [...credentials.values()].every((secret) => typeof secret === 'string');
+}

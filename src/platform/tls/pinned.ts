@@ -4,9 +4,8 @@
  * the machine of a client needs no certificate of the cluster.
  */
 import { X509Certificate } from 'node:crypto';
-import { createSecureContext } from 'node:tls';
 import { pem } from './der.js';
-import { COMMON_OPTIONS, type TlsIdentity } from './tls.js';
+import { type TlsIdentity, trusting } from './tls.js';
 
 const MARK = '#cert=';
 
@@ -26,8 +25,5 @@ export function pinOptions(url: string): { readonly ca?: string; readonly checkS
 /** The identity of a client of the URL; null for a URL without a certificate. */
 export function pinnedIdentity(url: string): TlsIdentity | null {
   const { ca } = pinOptions(url);
-  if (ca === undefined) return null;
-  const client = createSecureContext({ ca, ...COMMON_OPTIONS });
-  const material = { identity: null, ca: [ca], crl: [], client };
-  return { verify: 'server', supportsDowngrade: false, material, acceptsAnyName: true };
+  return ca === undefined ? null : { ...trusting(ca), acceptsAnyName: true };
 }

@@ -7,6 +7,7 @@ import { Agent as HttpsAgent } from 'node:https';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { ON_BEHALF } from '../../base/local-peer.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -95,12 +96,13 @@ class TunnelAgent extends HttpsAgent {
 
 const tunnels = new Map<string, Agent>();
 
-/** Options for `request` of node:http and node:https; `agent` is used without a proxy. */
+/** Options for `request` of node:http and node:https to a URL that a user has named; `agent` is used without a proxy. */
 export function routeTo(
   url: URL,
-  headers: OutgoingHttpHeaders,
+  given: OutgoingHttpHeaders,
   agent: Agent | false,
 ): Pick<RequestOptions, 'agent' | 'headers' | 'hostname' | 'path' | 'port'> {
+  const headers = { ...given, ...ON_BEHALF };
   const proxy = proxyFor(url);
   if (proxy === null) return { headers, agent };
   if (url.protocol === 'http:') {

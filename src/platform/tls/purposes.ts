@@ -10,6 +10,21 @@ const DOMAIN = '.mete';
 /** Code of errors for certificates with another purpose. */
 export const WRONG_PURPOSE = 'ERR_METE_CERTIFICATE_PURPOSE';
 
+/**
+ * A master whose certificate has this name is accepted at any address, such as that of a tunnel or a NAT. An authority
+ * that a master has made gives it to that master alone.
+ */
+export const ANYWHERE = `anywhere${DOMAIN}`;
+
+export function isValidAnywhere({ subjectaltname }: Pick<ServerCertificate, 'subjectaltname'>): boolean {
+  return dnsNamesIn(subjectaltname).includes(ANYWHERE);
+}
+
+/** Whether a host name would mean something to mete. */
+export function isReservedName(host: string): boolean {
+  return host.toLowerCase().endsWith(DOMAIN);
+}
+
 export function namesOfPurposes(purposes: readonly Purpose[]): string[] {
   return purposes.map((purpose) => `${purpose}${DOMAIN}`);
 }

@@ -1,5 +1,6 @@
 /** Explains failed TLS handshakes and rejected certificates: the codes of OpenSSL and Node. */
 import type { LogFields } from '../../base/core.js';
+import { FOREIGN_LISTENER, TRUST_VARIABLE } from '../system/socket-owners.js';
 import { WRONG_PURPOSE } from './purposes.js';
 import { causeOfAlert } from './rejected-identity.js';
 
@@ -45,7 +46,7 @@ const EXPLANATIONS: Readonly<Record<string, Explanation>> = {
   },
   CERT_REVOKED: {
     reason: 'the certificate of the % is revoked',
-    hint: 'issue a new one: mete certs issue NAME --renew',
+    hint: 'it takes a new token (mete invite), or a new certificate (mete certs issue NAME --renew)',
   },
   INVALID_PURPOSE: {
     reason: 'the certificate of the % is not meant for this use',
@@ -80,6 +81,10 @@ export function explainTls(
       reason: `the certificate of the ${peer} has another name: ${detail}`,
       hint: 'connect to a name in the certificate, or reissue it for this name: mete certs issue NAME=HOST --renew',
     };
+  }
+  if (code === FOREIGN_LISTENER) {
+    const hint = `ask its owner for an invitation (mete invite NAME); if it runs with --insecure, set ${TRUST_VARIABLE}=1`;
+    return { reason: message, hint };
   }
   if (code === WRONG_PURPOSE) {
     return { reason: message, hint: `issue one for it: mete certs issue NAME --renew --for ${error.wanted}` };

@@ -11,7 +11,7 @@ import { invalid } from '../../base/errors.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { type Certificate, peerOf } from './certificates.js';
 import { blocksOf, checkChain, checkValidity, readIdentity, readPem, warnIfOpen } from './identity-files.js';
-import { purposeFault } from './purposes.js';
+import { isValidAnywhere, purposeFault } from './purposes.js';
 import { otherNames } from './rejected-identity.js';
 import { certificateId, revokedIdsIn } from './revocation.js';
 import { TrustedPeers } from './trusted-peers.js';
@@ -143,11 +143,12 @@ export interface TlsIdentity {
   /** The ids of revoked certificates, also those that `material` no longer lists. */
   readonly revoked?: ReadonlySet<string>;
   readonly hasReloadFailed?: boolean;
+  /** Its open connections; absent if it never changes. */
+  readonly peers?: TrustedPeers;
 }
 
-/** The open connections of an identity; null if it never changes. */
 export function peersOf(tls: TlsIdentity | null | undefined): TrustedPeers | null {
-  return tls instanceof Tls ? tls.peers : null;
+  return tls?.peers ?? null;
 }
 
 /** The options of node:tls for outgoing connections. `server`: what its certificate must be for; null: anything. */
@@ -166,7 +167,8 @@ export function clientOptions(
       if (revoked?.size && revoked.has(certificateId(certificate))) {
         return Object.assign(new Error('certificate revoked'), { code: 'CERT_REVOKED' });
       }
-      const fault = acceptsAnyName === true ? undefined : checkServerIdentity(host, certificate);
+      const isAnywhere = acceptsAnyName === true || (server === 'master' && isValidAnywhere(certificate));
+      const fault = isAnywhere ? undefined : checkServerIdentity(host, certificate);
       return fault ?? (server === null ? undefined : purposeFault(certificate, server, requiresPurpose));
     },
   };
@@ -184,6 +186,13 @@ export function withCertificate(tls: TlsIdentity, identity: Certificate): TlsIde
 export function identityInMemory(identity: Certificate): TlsIdentity {
   const material = { identity, ca: [], crl: [], client: createSecureContext() };
   return { verify: 'none', supportsDowngrade: false, material };
+}
+
+/** The identity of a client that trusts only this authority, given in PEM. */
+export function trusting(authority: string, identity: Certificate | null = null): TlsIdentity {
+  const content = { identity, ca: [authority], crl: [] };
+  const material = { ...content, client: createSecureContext(contextOptions(content)) };
+  return { verify: 'server', supportsDowngrade: false, material };
 }
 
 /** Whether clients can authenticate with certificates. */

@@ -108,7 +108,8 @@ async function open(
   timeoutMs: number,
 ): Promise<Link> {
   const attempt = new Attempt(options, credential, keys);
-  const link = await connect({ ...options, ...admissionOf(credential), handlers: attempt });
+  // A master that takes credentials often runs under an account of its own.
+  const link = await connect({ checksListener: false, ...options, ...admissionOf(credential), handlers: attempt });
   const timer = startTimer(() => attempt.fail('the authentication timed out'), timeoutMs);
   attempt.begin(link);
   try {
@@ -122,7 +123,7 @@ async function open(
   }
 }
 
-/** What a client presents before its connection is open. With a token, it uses the HTTP port. */
+/** What a client presents before its connection is open. */
 function admissionOf(credential: Credential): Pick<ConnectOptions, 'proofFor' | 'token'> {
   if ('token' in credential) return { token: credential.token };
   const { principal, secret } = credential;

@@ -12,22 +12,27 @@ import type { AddressInfo, Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { timerMs } from '../../base/duration.js';
+import type { LocalPeer } from '../../base/local-peer.js';
 import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
+import { isLocalConnection } from '../system/own-addresses.js';
 import { Connections } from './connections.js';
-import { answerRaw, maxBodyBytesOf, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
+import { answerRaw, maxBodyBytesOf, NO_PAGES, refusalOf, remoteOf, splitTarget } from './exchange-text.js';
 import { LinkEnd } from './link-end.js';
 import type { LinkTimeouts } from './link-timeouts.js';
 import { listenError } from './listen-error.js';
+import { LocalClients } from './local-clients.js';
 import { type HttpClient, NodeExchange } from './node-exchange.js';
 import { Pipelines } from './pipelines.js';
 import { limitReports } from './refusal-reports.js';
 import { RequestMessage } from './request-body.js';
-import { isTls, TlsPort } from './tls-port.js';
+import type { Tickets } from './tickets.js';
+import { isTls, type Refusal, TlsPort } from './tls-port.js';
 import {
   LINK_PATH,
   type ListenOptions,
   NATIVE_HEADER,
+  OWNER_HEADER,
   TICKET_HEADER,
   type TransportLimits,
   VERSION_HEADER,
@@ -52,6 +57,10 @@ const MAX_HEADERS = 100;
 /** Response to clients beyond the limit. */
 const FULL = 'Too many connected clients; retry later, or raise --max-connections';
 
+const CLOSED =
+  'the cluster is closed, and other machines must use TLS; ask an operator for an invitation (mete invite)';
+const NEEDS_TLS: Refusal = { status: 403, text: CLOSED, facts: { kind: 'PRINCIPAL_REQUIRED', cause: CLOSED } };
+
 /**
  * A request with a body is an ordinary one, whatever upgrade it offers: Node 26 would consume the body, so that
  * `ignoreUpgrade` could not put it back. Versions without this option leave the body on the socket.
@@ -71,6 +80,15 @@ export interface HttpListenerOptions extends ListenOptions {
   readonly onFault: (error: unknown) => void;
   /** The port of uWebSockets.js for connections in clear text; null: there is none. */
   readonly nativePort: number | null;
+  /** For clients of the native port whose owners are trusted. */
+  readonly owners: Tickets<LocalPeer>;
+}
+
+/** What the port knows about its connections. */
+interface Port {
+  readonly sockets: Connections;
+  readonly security: TlsPort | null;
+  readonly locals: LocalClients | null;
 }
 
 /** Throws MeteError: ADDRESS_IN_USE, ADDRESS_UNUSABLE. */
@@ -79,12 +97,15 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   const options = { ...given, onRefused };
   const { host, port, limits, tls, onFault, onFull = () => undefined } = options;
   const sockets = new Connections(limits, onFull);
+  const locals = options.trustsOwner === undefined ? null : new LocalClients();
   const clients = new WeakMap<Socket, HttpClient>();
   const pipelines = new Pipelines<RequestMessage>(limits.handshakeTimeoutMs, (message, response) => {
     const { socket } = message;
     let client = clients.get(socket);
-    if (client === undefined) clients.set(socket, (client = clientOf(socket, limits, sockets, security)));
-    serve(options, sockets, security, client, message, response);
+    const local = locals?.of(message);
+    if (client === undefined || client.local !== local)
+      clients.set(socket, (client = clientOf(socket, local, limits, known)));
+    serve(options, known, client, message, response);
   });
   const server = createServer({
     ...UPGRADES,
@@ -101,6 +122,7 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   server.maxHeadersCount = MAX_HEADERS + 1;
   server.on('connection', (socket) => {
     sockets.add(socket);
+    locals?.add(socket);
     options.onConnection?.();
   });
   server.on('request', (message, response) => {
@@ -119,7 +141,8 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   const security = tls === undefined ? null : new TlsPort(server, { ...options, sockets, handshakeTimeoutMs, tls });
   // With TLS, the listener above is called only after the handshake, when the accept is long past.
   if (security !== null) server.on('connection', () => options.onConnection?.());
-  const accept = acceptor(options, security);
+  const known: Port = { sockets, security, locals };
+  const accept = acceptor(options, known);
   server.on('upgrade', (message: IncomingMessage, socket: Socket, head: Buffer) => {
     pipelines.upgraded(socket);
     if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
@@ -136,9 +159,16 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
     throw listenError(host, port, error);
   });
   server.on('error', onFault); // accepting a connection failed: too many open files
+  try {
+    locals?.open(server.address() as AddressInfo);
+  } catch (error) {
+    server.close();
+    throw error;
+  }
   return {
     port: (server.address() as AddressInfo).port,
     async close() {
+      locals?.close();
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       server.closeIdleConnections();
       sockets.destroySilent();
@@ -154,28 +184,48 @@ function hasManyHeaders({ rawHeaders }: IncomingMessage): boolean {
   return rawHeaders.length > 2 * MAX_HEADERS;
 }
 
-function clientOf(socket: Socket, limits: TransportLimits, sockets: Connections, security: TlsPort | null): HttpClient {
+function clientOf(
+  socket: Socket,
+  local: LocalPeer | undefined,
+  limits: TransportLimits,
+  { sockets, security }: Port,
+): HttpClient {
   return {
     limits,
     remote: remoteOf(socket),
     isSecure: socket instanceof TLSSocket,
     certificate: security?.certificateOf(socket),
+    local,
     onAdmitted: () => sockets.admit(socket),
   };
 }
 
+function clearTextRefusal(
+  { allowsClearText, onRefused }: HttpListenerOptions,
+  message: IncomingMessage,
+): Refusal | null {
+  const { socket, url = '/' } = message;
+  if (allowsClearText === undefined || socket instanceof TLSSocket || isLocalConnection(socket)) return null;
+  if (allowsClearText(splitTarget(url).path)) return null;
+
+  onRefused?.(remoteOf(socket), 'the client is on another machine, and does not use TLS');
+  return NEEDS_TLS;
+}
+
 function serve(
-  { limits, onExchange, onFault }: HttpListenerOptions,
-  sockets: Connections,
-  security: TlsPort | null,
+  options: HttpListenerOptions,
+  { sockets, security }: Port,
   client: HttpClient,
   message: RequestMessage,
   response: ServerResponse,
 ): void {
+  const { limits, onExchange, onFault } = options;
   const { socket } = message;
   if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
   const exchange = new NodeExchange(message, response, client);
-  const rejection = security?.refusalOf(message) ?? null;
+  // Only a closed server refuses a token that has ended since it was signed.
+  const hasToken = options.trustsOwner !== undefined && security?.hasTokenInstead(message) === true;
+  const rejection = hasToken ? null : (security?.refusalOf(message) ?? clearTextRefusal(options, message));
   if (rejection !== null) {
     const headers = { connection: 'close', ...errorHeader(rejection.facts) };
     return exchange.respond(rejection.status, headers, `${rejection.text}\n`);
@@ -230,14 +280,14 @@ function ignoreUpgrade(server: Server, message: IncomingMessage, socket: Socket,
 /** `onAdmitted`: the client has authenticated, or need not. */
 type Accept = (message: IncomingMessage, socket: Socket, head: Buffer, onAdmitted: () => void) => void;
 
-function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accept {
-  const { onLink, limits, watch, nativePort, admission } = options;
+function acceptor(options: HttpListenerOptions, { security, locals }: Port): Accept {
+  const { onLink, limits, watch, nativePort, admission, trustsOwner, owners } = options;
   const upgrader = new WebSocketServer({ ...wsOptions(limits), noServer: true, clientTracking: false });
   upgrader.on('headers', (headers) => void headers.push(`${VERSION_HEADER}: ${PROTOCOL_VERSION}`));
   return (message, socket, head, onAdmitted) => {
     socket.on('error', () => undefined);
     const needsToken = security?.hasTokenInstead(message) ?? false;
-    const rejection = needsToken ? null : (security?.refusalOf(message) ?? null);
+    const rejection = needsToken ? null : (security?.refusalOf(message) ?? clearTextRefusal(options, message));
     if (rejection !== null) return answerRaw(socket, rejection.status, rejection.text, errorHeader(rejection.facts));
     const certificate = security?.certificateOf(socket);
     if (onLink === undefined || message.url !== LINK_PATH) {
@@ -252,14 +302,17 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
       return answerRaw(socket, 426, outdated);
     }
     if (watch.links.size >= limits.maxLinks) return answerRaw(socket, 503, 'too many connections');
+    const local = locals?.of(message);
+    const isTrusted = local !== undefined && trustsOwner?.(local) === true;
     if (nativePort !== null && message.headers[NATIVE_HEADER] !== undefined) {
       const ticket = admission === undefined ? {} : { [TICKET_HEADER]: admission.issue() };
-      const headers = { [NATIVE_HEADER]: String(nativePort), ...ticket };
+      const owner = isTrusted ? { [OWNER_HEADER]: owners.issue(local) } : {};
+      const headers = { [NATIVE_HEADER]: String(nativePort), ...ticket, ...owner };
       return answerRaw(socket, 421, 'connect to the native port', headers);
     }
-    const isUnauthenticated = needsToken || (admission !== undefined && certificate === undefined);
+    const isUnauthenticated = needsToken || (admission !== undefined && certificate === undefined && !isTrusted);
     const admitsLater = isUnauthenticated ? onAdmitted : undefined;
-    const peer = { protocolVersion, certificate, needsToken, isClient: false };
+    const peer = { protocolVersion, certificate, local, needsToken, isClient: false };
     const open = linkOpener(options, socket, peer, admitsLater);
     upgrader.handleUpgrade(message, socket, head, (ws) => {
       if (!isUnauthenticated) onAdmitted();

@@ -4,17 +4,11 @@
  * accepts it once, with a proof that the client knows the secret of its principal. The usual authentication follows.
  * Other clients use the HTTP port.
  */
-import { randomBytes } from 'node:crypto';
 import { type FailureLimit, hostOf } from '../../base/failure-limit.js';
 import type { Credentials } from '../tls/password-hash.js';
 import { admissionProof, isProof } from './link-proof.js';
+import { Tickets } from './tickets.js';
 import type { LinkAdmission } from './transport.js';
-
-/** A client connects at once. */
-const VALID_MS = 10_000;
-
-/** Beyond this number the oldest is dropped; its client connects to the HTTP port. */
-const MAX_TICKETS = 100_000;
 
 export interface LinkAdmissionOptions {
   /** Principals with a hashed secret are not admitted: to check a proof takes the secret. */
@@ -31,22 +25,11 @@ export function printProof(principal: string, proof: Uint8Array): string {
 
 export function createLinkAdmission(options: LinkAdmissionOptions): LinkAdmission {
   const { credentials, failures, now = () => performance.now() } = options;
-  /** When they expire, in the order of their issue. */
-  const tickets = new Map<string, number>();
+  const tickets = new Tickets<true>(now);
   return {
-    issue() {
-      const nowMs = now();
-      for (const [ticket, untilMs] of tickets) {
-        if (untilMs > nowMs && tickets.size < MAX_TICKETS) break;
-        tickets.delete(ticket);
-      }
-      const ticket = randomBytes(18).toString('base64url');
-      tickets.set(ticket, nowMs + VALID_MS);
-      return ticket;
-    },
+    issue: () => tickets.issue(true),
     admits(remote, ticket, text) {
-      const untilMs = tickets.get(ticket) ?? 0;
-      if (!tickets.delete(ticket) || untilMs <= now()) return false;
+      if (tickets.redeem(ticket) === undefined) return false;
       const [principal = '', proof = ''] = text.split('.').map((part) => Buffer.from(part, 'base64url'));
       const name = principal.toString();
       const address = hostOf(remote);

@@ -6,6 +6,7 @@
  * connection is closed; buffered data never exceeds `maxBufferedBytes`.
  */
 import type { Link, LinkHandlers, SendResult } from '../../base/link.js';
+import type { LocalPeer } from '../../base/local-peer.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { CLOSE, cutReason, reasonOf } from './close-reason.js';
 import type { TransportLimits } from './transport.js';
@@ -14,6 +15,7 @@ import type { TransportLimits } from './transport.js';
 export interface Wire {
   readonly remote: string;
   readonly certificate?: PeerCertificate | undefined;
+  readonly local?: LocalPeer | undefined;
   readonly needsToken?: boolean | undefined;
   readonly protocolVersion?: number;
   /** Bytes in the buffers of the transport, in this process. */
@@ -99,6 +101,10 @@ export class LinkEnd implements Link {
 
   get certificate(): PeerCertificate | undefined {
     return this.wire.certificate;
+  }
+
+  get local(): LocalPeer | undefined {
+    return this.wire.local;
   }
 
   get needsToken(): boolean | undefined {

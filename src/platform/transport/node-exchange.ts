@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Exchange, ExchangeRequest, ExchangeStream } from '../../base/exchange.js';
+import type { LocalPeer } from '../../base/local-peer.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { respondEarly } from './early-response.js';
 import { checkHeaders, hasNoBody, isSmall, NO_STREAM, splitTarget } from './exchange-text.js';
@@ -22,6 +23,7 @@ export interface HttpClient {
   readonly isSecure: boolean;
   /** The verified certificate of the client. */
   readonly certificate: PeerCertificate | undefined;
+  readonly local: LocalPeer | undefined;
   readonly onAdmitted: () => void;
 }
 
@@ -162,9 +164,10 @@ function bytesOf(content: Uint8Array | string): Uint8Array {
   return content === '' ? NOTHING : Buffer.from(content);
 }
 
-function requestOf(message: IncomingMessage, { remote, certificate, isSecure }: HttpClient): ExchangeRequest {
+function requestOf(message: IncomingMessage, { remote, certificate, local, isSecure }: HttpClient): ExchangeRequest {
   const { path, query } = splitTarget(message.url ?? '/');
-  return { method: message.method ?? 'GET', path, query, headers: headersOf(message), remote, certificate, isSecure };
+  const method = message.method ?? 'GET';
+  return { method, path, query, headers: headersOf(message), remote, certificate, local, isSecure };
 }
 
 /** The headers without inherited names. Node joins repeated ones, except Set-Cookie, which is always a list. */

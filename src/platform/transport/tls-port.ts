@@ -13,6 +13,7 @@ import { timerMs } from '../../base/duration.js';
 import type { ErrorFacts } from '../../base/error-facts.js';
 import { startTimer } from '../../base/long-timer.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
+import { isLocalConnection } from '../system/own-addresses.js';
 import { peerOf } from '../tls/certificates.js';
 import { certificateId } from '../tls/revocation.js';
 import { noPurposeText } from '../tls/purposes.js';
@@ -61,11 +62,6 @@ interface Peer {
   readonly isLocal: boolean;
 }
 
-/** Whether the client runs on this machine. The system drops packets from outside with a local source address. */
-function isLocal({ remoteAddress = '', localAddress }: Socket): boolean {
-  return remoteAddress === localAddress || /^(::ffff:)?127\.|^::1$/.test(remoteAddress);
-}
-
 /** The name or address of this server that a client has used. */
 function hostOf({ servername, localAddress }: Socket & Partial<Pick<TLSSocket, 'servername'>>): string | undefined {
   return servername || localAddress?.replace(/^::ffff:/, '');
@@ -76,7 +72,7 @@ function clientOf(socket: TLSSocket, tls: TlsIdentity): Peer {
   const certificate = verify === 'none' ? undefined : socket.getPeerX509Certificate();
   if (certificate === undefined) {
     const refusal = verify === 'mutual' ? NO_CERTIFICATE : null;
-    return { refusal, isLocal: isLocal(socket) };
+    return { refusal, isLocal: isLocalConnection(socket) };
   }
   // A resumed TLS session may be older than the end of the certificate.
   const isExpired = Date.parse(certificate.validTo) < Date.now();
@@ -135,7 +131,8 @@ export class TlsPort {
     this.material = tls.material;
     this.secure = createServer({
       ...contextOptions(this.material),
-      requestCert: tls.verify !== 'none' && this.material.ca.length > 0,
+      // An agent that has not joined yet gets its authority later.
+      requestCert: tls.verify !== 'none' && (this.material.ca.length > 0 || this.material.identity === null),
       rejectUnauthorized: false,
       handshakeTimeout: timerMs(handshakeTimeoutMs),
       ALPNProtocols: ['http/1.1'],
@@ -225,7 +222,7 @@ export class TlsPort {
   private clearText(socket: Socket, first: Buffer): void {
     if (first.toString('latin1', 0, PORT_QUERY.length) === PORT_QUERY) return answerRaw(socket, 421, '');
     const { tls, localPaths } = this.options;
-    const local = localPaths !== undefined && isLocal(socket);
+    const local = localPaths !== undefined && isLocalConnection(socket);
     const refusal = tls.supportsDowngrade ? null : { status: 400, text: NEEDS_TLS };
     this.peers.set(socket, { refusal, isLocal: local });
     if (refusal === null || local) return this.accept(socket);

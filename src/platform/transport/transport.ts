@@ -11,6 +11,7 @@ import { invalid } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import { hostPort } from '../../base/host-port.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import type { LocalPeer } from '../../base/local-peer.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { MIB } from '../../base/size.js';
 import { LIMITS } from '../../protocol/schema/schema.js';
@@ -25,6 +26,9 @@ export const NATIVE_HEADER = 'mete-native-port';
 /** Where connections must authenticate, the response also has a ticket: the native port accepts it with a proof. */
 export const TICKET_HEADER = 'mete-native-ticket';
 export const PROOF_HEADER = 'mete-native-proof';
+
+/** The native port cannot look up sockets. A client whose owner the HTTP port trusts gets a ticket, and repeats it. */
+export const OWNER_HEADER = 'mete-native-owner';
 
 /** Both sides of an upgrade announce their protocol version in this header (src/protocol/versions.ts). */
 export const VERSION_HEADER = 'mete-protocol';
@@ -98,6 +102,13 @@ export interface ListenOptions {
    * with a verified certificate are authenticated.
    */
   readonly admission?: LinkAdmission | undefined;
+  /**
+   * If present, clients on this machine are looked up by their sockets. It says which of them need not authenticate for
+   * `admission`.
+   */
+  readonly trustsOwner?: ((peer: LocalPeer) => boolean) | undefined;
+  /** Which requests other machines may send in clear text; absent: all. */
+  readonly allowsClearText?: ((path: string) => boolean) | undefined;
   /** Absent: every request gets 404. */
   readonly onExchange?: ExchangeHandler;
   /**
@@ -151,6 +162,11 @@ export interface ConnectOptions {
   readonly server?: Purpose;
   /** With TLS: presented in place of a certificate (`ListenOptions.isOwnToken`). */
   readonly token?: string;
+  /**
+   * In clear text: whether a server on this machine must run as this user or as root. Default: as for commands
+   * (socket-owners.ts).
+   */
+  readonly checksListener?: boolean;
   readonly handlers: LinkHandlers;
   /** The proof for a ticket of the server (`LinkAdmission`); absent: the connection uses the HTTP port. */
   readonly proofFor?: (ticket: string) => string;

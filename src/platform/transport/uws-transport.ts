@@ -11,6 +11,7 @@
  * aborts.
  */
 import type { HttpResponse, TemplatedApp, WebSocket } from 'uWebSockets.js';
+import type { LocalPeer } from '../../base/local-peer.js';
 import { sleep } from '../../base/wait.js';
 import { announcedVersion, PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
 import { NO_PAGES } from './exchange-text.js';
@@ -18,6 +19,7 @@ import { LinkEnd, ownCopy, type Wire } from './link-end.js';
 import { loadUwsLibrary, type Uws } from './load-uws.js';
 import {
   LINK_PATH,
+  OWNER_HEADER,
   PROOF_HEADER,
   TICKET_HEADER,
   type TransportLimits,
@@ -37,6 +39,7 @@ interface LinkData {
   link: LinkEnd | null;
   wire: UwsWire | null;
   readonly protocolVersion: number;
+  readonly local: LocalPeer | undefined;
 }
 
 /** Option of the library for exclusive use of a port; by default it can be shared. */
@@ -100,7 +103,7 @@ function listenAt(app: TemplatedApp, host: string, done: (socket: ListenSocket |
 
 function serveLinks(
   app: TemplatedApp,
-  { onLink, limits, watch, onFault, admission }: NativeOptions,
+  { onLink, limits, watch, onFault, admission, owners }: NativeOptions,
   onUpgraded: () => void,
 ): void {
   const receivedPing = (ws: NativeSocket): void => ws.getUserData().link?.receivedPing();
@@ -113,7 +116,8 @@ function serveLinks(
       const isFull = watch.links.size >= limits.maxLinks;
       if (isFull) return refuse(response, '503 Service Unavailable', 'too many connections');
       if (request.getHeader('origin') !== '') return refuse(response, '403 Forbidden', NO_PAGES);
-      if (admission !== undefined) {
+      const local = owners.redeem(request.getHeader(OWNER_HEADER));
+      if (admission !== undefined && local === undefined) {
         const ticket = request.getHeader(TICKET_HEADER);
         const proof = request.getHeader(PROOF_HEADER);
         const isAdmitted = admission.admits(addressText(response.getRemoteAddress()), ticket, proof);
@@ -125,11 +129,11 @@ function serveLinks(
       if (outdated !== null) return refuse(response, '426 Upgrade Required', outdated);
       onUpgraded();
       response.writeStatus('101 Switching Protocols').writeHeader(VERSION_HEADER, String(PROTOCOL_VERSION));
-      response.upgrade<LinkData>({ link: null, wire: null, protocolVersion }, key, '', '', context);
+      response.upgrade<LinkData>({ link: null, wire: null, protocolVersion, local }, key, '', '', context);
     },
     open(ws) {
       const data = ws.getUserData();
-      const wire = (data.wire = new UwsWire(ws, data.protocolVersion));
+      const wire = (data.wire = new UwsWire(ws, data.protocolVersion, data.local));
       const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end) });
       data.link = link;
       watch.add(link);
@@ -182,6 +186,7 @@ class UwsWire implements Wire {
   constructor(
     private readonly ws: NativeSocket,
     readonly protocolVersion: number,
+    readonly local: LocalPeer | undefined,
   ) {
     this.remote = addressText(ws.getRemoteAddress());
   }

@@ -12,6 +12,7 @@ import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
+import { commandsCheckListener, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
 import { explainTls } from '../tls/tls-errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { LinkEnd } from './link-end.js';
@@ -22,6 +23,7 @@ import {
   LINK_PATH,
   limitsWith,
   NATIVE_HEADER,
+  OWNER_HEADER,
   PROOF_HEADER,
   TICKET_HEADER,
   type TransportLimits,
@@ -63,12 +65,11 @@ export async function connect(options: ConnectOptions): Promise<Link> {
   }
   const first = await attempt(url, options, limits, { [NATIVE_HEADER]: '1' });
   if (!('port' in first)) return first;
-  const { port, ticket } = first;
-  const proof = ticket === null ? null : options.proofFor?.(ticket);
-  if (proof === undefined) return (await attempt(url, options, limits, {})) as Link;
+  const { port } = first;
+  const headers = admissionHeaders(first, options);
+  if (headers === null) return (await attempt(url, options, limits, {})) as Link;
   const native = new URL(url);
   native.port = String(port);
-  const headers = ticket === null || proof === null ? {} : { [TICKET_HEADER]: ticket, [PROOF_HEADER]: proof };
   const hasty = { ...limits, handshakeTimeoutMs: Math.min(limits.handshakeTimeoutMs, NATIVE_TIMEOUT_MS) };
   try {
     return (await attempt(native, options, hasty, headers)) as Link;
@@ -82,13 +83,22 @@ interface NativePort {
   readonly port: number;
   /** Null: the server requires no authentication. */
   readonly ticket: string | null;
+  /** The ticket of a client whose socket the server trusts. */
+  readonly owner: string | null;
+}
+
+/** What admits this client to the native port; null if nothing does. */
+function admissionHeaders({ ticket, owner }: NativePort, { proofFor }: ConnectOptions): Record<string, string> | null {
+  if (owner !== null) return { [OWNER_HEADER]: owner };
+  if (ticket === null) return {};
+  return proofFor === undefined ? null : { [TICKET_HEADER]: ticket, [PROOF_HEADER]: proofFor(ticket) };
 }
 
 function nativePortOf({ headers }: IncomingMessage): NativePort | null {
   const port = Number(headers[NATIVE_HEADER]);
   if (!(port > 0 && port < 65_536)) return null;
-  const ticket = headers[TICKET_HEADER];
-  return { port, ticket: typeof ticket === 'string' ? ticket : null };
+  const textOf = (name: string): string | null => (typeof headers[name] === 'string' ? headers[name] : null);
+  return { port, ticket: textOf(TICKET_HEADER), owner: textOf(OWNER_HEADER) };
 }
 
 /** `ws` passes on the host without brackets, the port and the local address. */
@@ -103,14 +113,18 @@ function connectorOf(tls: TlsIdentity, server: Purpose | undefined): NonNullable
 /** Resolves to a connection, or to the native port to use instead. */
 function attempt(
   url: URL,
-  { url: wanted, handlers, localAddress, tls, server, onFault = () => undefined }: ConnectOptions,
+  { url: wanted, handlers, localAddress, tls, server, checksListener, onFault = () => undefined }: ConnectOptions,
   limits: TransportLimits,
   headers: Record<string, string>,
 ): Promise<Link | NativePort> {
   const ws = new WebSocket(url, {
     ...wsOptions(limits),
     ...(tls === undefined ? {} : { createConnection: connectorOf(tls, server) }),
-    headers: { ...headers, [VERSION_HEADER]: String(PROTOCOL_VERSION) },
+    headers: { ...headers, ...ownerKeyFor(url), [VERSION_HEADER]: String(PROTOCOL_VERSION) },
+    finishRequest(request) {
+      if (tls === undefined && (checksListener ?? commandsCheckListener())) refuseForeignListener(request);
+      request.end();
+    },
     ...(localAddress === undefined ? {} : { localAddress }),
     handshakeTimeout: timerMs(limits.handshakeTimeoutMs),
     generateMask: (mask) => mask.fill(0),

@@ -1,6 +1,8 @@
 /** The transport on node:http and the npm package `ws`: works wherever Node runs. */
+import type { LocalPeer } from '../../base/local-peer.js';
 import { type HttpListenerOptions, openHttpListener } from './http-listener.js';
 import { LinkTimeouts } from './link-timeouts.js';
+import { Tickets } from './tickets.js';
 import { checkAddress, closeOnce, limitsWith, type Listener, type ListenOptions, type Transport } from './transport.js';
 import { connect } from './ws-connect.js';
 
@@ -26,9 +28,9 @@ export async function listen(given: ListenOptions, openNative?: OpenNative): Pro
   checkAddress(host, port);
   const limits = limitsWith(given.limits);
   const watch = new LinkTimeouts(limits, true);
-  const options = { ...given, limits, watch, onFault };
+  const options = { ...given, limits, watch, onFault, owners: new Tickets<LocalPeer>() };
   // uWebSockets.js contains a TLS implementation of its own, which is not used (docs/adr/0013).
-  const isNative = openNative !== undefined && onLink !== undefined && tls === undefined;
+  const isNative = openNative !== undefined && onLink !== undefined && (tls?.supportsDowngrade ?? true);
   const native = isNative ? await openNative({ ...options, onLink }) : null;
   const http = await openHttpListener({ ...options, nativePort: native?.port ?? null }).catch((error: unknown) => {
     native?.close();

@@ -10,6 +10,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ClientOptions, RawData, ServerOptions, WebSocket } from 'ws';
+import type { LocalPeer } from '../../base/local-peer.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { announcedVersion } from '../../protocol/versions.js';
 import { CLOSE } from './close-reason.js';
@@ -77,16 +78,18 @@ export function versionIn({ headers }: IncomingMessage): number {
 export interface WsPeer {
   readonly protocolVersion: number;
   readonly certificate?: PeerCertificate | undefined;
+  readonly local?: LocalPeer | undefined;
   readonly needsToken?: boolean | undefined;
   /** This end opened the connection. */
   readonly isClient: boolean;
 }
 
 export function wsWire(ws: WebSocket, socket: Socket, peer: WsPeer): Wire {
-  const { protocolVersion, certificate, needsToken, isClient } = peer;
+  const { protocolVersion, certificate, local, needsToken, isClient } = peer;
   return {
     remote: remoteOf(socket),
     certificate,
+    local,
     needsToken,
     protocolVersion,
     // Less than that is written soon, and no 'drain' follows. With TLS every write takes some time.

@@ -9,6 +9,7 @@ import { jobFrameworks, jobNumbers, jobRestore, storedInstance, storedJob, store
 import { lateAgents } from './late-agents.js';
 import { flag, integer, list, map, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
+import { storedAdmission, storedMember } from './members.js';
 import { revocations, roleUsages, storedPromises } from './registry.js';
 import { agentIdentity } from './agent-identity.js';
 
@@ -70,6 +71,8 @@ const SCHEMAS = {
   lateAgents,
   shared,
   revocations,
+  member: storedMember,
+  admission: storedAdmission,
   promises: storedPromises,
 } as const;
 export type Kind = keyof typeof SCHEMAS;

@@ -6,7 +6,8 @@
  *     head             format version, number and digest of the other entries, capabilities that a master needs
  *     leader           MasterInfo of the master that wrote last
  *     agent/ID         an agent: admitted, unreachable or gone, deactivated, draining
- *     weights, quotas, maintenance, usages, revocations, promises
+ *     member/NAME      a person, program or machine that has joined with a token
+ *     weights, quotas, maintenance, usages, revocations, admission, promises
  *     job/NAME         a job
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
@@ -49,6 +50,7 @@ import { createJoiner, SHARED, SharedParts } from './shared-parts.js';
 export const REGISTRY_FORM = PROTOCOL_VERSION;
 
 const AGENT = 'agent/';
+const MEMBER = 'member/';
 
 /** The stored registry and the master that wrote it. */
 export interface StoredRegistry {
@@ -172,8 +174,9 @@ export class RegistryForm {
     const ids = new Set([...agents.keys(), ...unreachable.keys(), ...gone.keys(), ...deactivated]);
     const ofAgents = [...ids].map((id) => AGENT + id);
     const ofJobs = allJobKeys(this.registry.jobs);
-    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'promises', LATE_AGENTS];
-    return this.writesOfKeys([...ofAgents, ...others, ...ofJobs]);
+    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'admission', 'promises', LATE_AGENTS];
+    const ofMembers = [...this.registry.members.keys()].map((name) => MEMBER + name);
+    return this.writesOfKeys([...ofAgents, ...ofMembers, ...others, ...ofJobs]);
   }
 
   private writesOfKeys(keys: Iterable<string>): RegistryWrite[] {
@@ -201,7 +204,10 @@ export class RegistryForm {
     if (key.startsWith(AGENT)) return this.agentAt(key.slice(AGENT.length) as AgentId);
     const { registry } = this;
     if (isJobKey(key)) return this.jobEntryAt(key);
+    if (key.startsWith(MEMBER)) return encodeEntry('member', registry.members.get(key.slice(MEMBER.length)));
     switch (key) {
+      case 'admission':
+        return registry.admission === null ? null : encodeEntry('admission', registry.admission);
       case 'leader':
         return this.leader === null ? null : encodeEntry('leader', this.leader);
       case 'weights':
@@ -288,6 +294,10 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
   switch (operation.type) {
     case 'UPDATE_WEIGHTS':
       return ['weights'];
+    case 'SET_MEMBER':
+      return [MEMBER + operation.member.name];
+    case 'SET_ADMISSION':
+      return ['admission'];
     case 'REVOKE_CERTIFICATES':
       return ['revocations'];
     case 'UPDATE_QUOTA':
@@ -442,6 +452,9 @@ function formOf(entries: ReadonlyMap<string, Uint8Array>, location: string): num
 }
 
 function readOther(registry: Registry, key: string, value: Uint8Array, location: string): void {
+  if (key.startsWith(MEMBER)) {
+    return void registry.members.set(key.slice(MEMBER.length), decodeEntry('member', key, value, location));
+  }
   switch (key) {
     case 'weights':
       for (const { role, weight } of decodeEntry('weights', key, value, location)) {
@@ -455,6 +468,9 @@ function readOther(registry: Registry, key: string, value: Uint8Array, location:
       return;
     case 'revocations':
       for (const id of decodeEntry('revocations', key, value, location).ids) registry.revoked.add(id);
+      return;
+    case 'admission':
+      registry.admission = decodeEntry('admission', key, value, location);
       return;
     case 'promises':
       registry.promises = decodeEntry('promises', key, value, location);

@@ -18,6 +18,7 @@ import { lateAgents } from './late-agents.js';
 import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
+import { storedAdmission, storedMember } from './members.js';
 import { emptyRegistry, type Registry, roleUsages, storedPromises } from './registry.js';
 import { agentIdentity } from './agent-identity.js';
 
@@ -54,6 +55,8 @@ export const registrySnapshot = object(
     lateAgents: optional(lateAgents),
     jobNumbers: optional(jobNumbers),
     revoked: optional(longList(text('Id.'), 'Revoked certificates.')),
+    members: optional(longList(storedMember, 'Those who have joined with a token.')),
+    admission: optional(storedAdmission),
     promises: optional(storedPromises),
     minimumCapabilities: optional(list(text('Name.'), 'Capabilities that a master needs.')),
   },
@@ -78,6 +81,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
     jobs: snapshotJobs(registry.jobs),
     jobFrameworks: snapshotFrameworks(registry.jobs),
     revoked: [...registry.revoked],
+    members: [...registry.members.values()],
     promises: registry.promises,
     minimumCapabilities: [...registry.minimumCapabilities],
   };
@@ -87,7 +91,17 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const restore = registry.jobs.restore === undefined ? {} : { jobRestore: registry.jobs.restore };
   const numbers = registry.jobs.lastNumber === 0 ? {} : { jobNumbers: { last: registry.jobs.lastNumber } };
   const late = registry.jobs.lateAgents === undefined ? {} : { lateAgents: registry.jobs.lateAgents };
-  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers, ...restore, ...late };
+  const admission = registry.admission === null ? {} : { admission: registry.admission };
+  return {
+    agents: [...registry.agents.values()],
+    ...filled,
+    ...admission,
+    ...schedule,
+    ...usages,
+    ...numbers,
+    ...restore,
+    ...late,
+  };
 }
 
 const snapshotNode = nodeOf(registrySnapshot);
@@ -131,6 +145,8 @@ export function restoreRegistry(snapshot: unknown): Registry {
     registry.jobs.frameworks.set(principal, frameworkId);
   }
   for (const id of rest.revoked ?? []) registry.revoked.add(id);
+  for (const member of rest.members ?? []) registry.members.set(member.name, member);
+  registry.admission = rest.admission ?? null;
   for (const name of rest.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
   return registry;
 }

@@ -24,6 +24,7 @@ import type {
 import { applyJobOperation, type JobOperation, type JobRegistry, noJobs } from './jobs.js';
 import { type AgentId, integer, longList, number, object, text, timeMs } from '../schema/schema.js';
 import type { AgentIdentity } from './agent-identity.js';
+import type { Admission, Member, MemberOperation } from './members.js';
 
 export interface Registry {
   /** Admitted agents, by id. */
@@ -52,6 +53,10 @@ export interface Registry {
   readonly jobs: JobRegistry;
   /** Ids of revoked certificates. */
   readonly revoked: Set<string>;
+  /** Those who have joined with a token, by name; also the removed ones. */
+  readonly members: Map<string, Member>;
+  /** Null: no master has stored any. */
+  admission: Admission | null;
   /** Capabilities that a master needs to take over this registry; unknown names are kept. */
   readonly minimumCapabilities: Set<string>;
 }
@@ -127,6 +132,7 @@ export type RegistryOperation =
   | { readonly type: 'START_MAINTENANCE'; readonly machines: readonly MachineId[] }
   | { readonly type: 'STOP_MAINTENANCE'; readonly machines: readonly MachineId[] }
   | { readonly type: 'REVOKE_CERTIFICATES'; readonly ids: readonly string[] }
+  | MemberOperation
   | JobOperation;
 
 /** Result of an operation. A rejected operation does not change the registry. */
@@ -156,6 +162,8 @@ export function emptyRegistry(): Registry {
     promises: [],
     jobs: noJobs(),
     revoked: new Set(),
+    members: new Map(),
+    admission: null,
     minimumCapabilities: new Set(),
   };
 }
@@ -235,6 +243,12 @@ function applyOperators(registry: Registry, operation: OperatorOperation): Regis
       return deactivated.delete(operation.agentId) ? CHANGED : UNCHANGED;
     case 'REVOKE_CERTIFICATES':
       for (const id of operation.ids) registry.revoked.add(id);
+      return CHANGED;
+    case 'SET_MEMBER':
+      registry.members.set(operation.member.name, operation.member);
+      return CHANGED;
+    case 'SET_ADMISSION':
+      registry.admission = operation.admission;
       return CHANGED;
     case 'UPDATE_WEIGHTS':
       for (const { role, weight } of operation.weights) registry.weights.set(role, weight);

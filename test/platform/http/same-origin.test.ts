@@ -52,7 +52,7 @@ test('a master rejects changes by pages of other origins', async (t) => {
   }
   assert.equal((await send('GET', '/logging/toggle?level=3&duration=1secs', elsewhere))[0], 403);
   assert.equal((await send('GET', '/logging/toggl%65?level=3&duration=1secs', elsewhere))[0], 403);
-  assert.equal((await send('GET', '/state', elsewhere))[0], 200);
+  assert.equal((await send('GET', '/state', elsewhere))[0], 401);
   assert.equal((await send('PUT', '/weights', `http://127.0.0.1:${port}`, weights))[0], 200);
   assert.equal((await send('PUT', '/weights', null, weights))[0], 200);
 });

@@ -14,7 +14,7 @@ import type { V1Call } from '../../../protocol/v1/calls.js';
 import type { AgentState, Executor } from '../../core/state.js';
 import { validateExecutorStatus } from '../../core/validate-status.js';
 import type { AgentDriver } from '../drive-agent.js';
-import { type Named, validateClaims } from '../executor-authentication.js';
+import { hasAccountOf, type Named, OTHER_ACCOUNT, validateClaims } from '../executor-authentication.js';
 import { EXECUTOR_CODECS } from './executor-codec.js';
 import { openExecutorStream } from './executor-stream.js';
 
@@ -56,6 +56,8 @@ export function executorEndpoint({ state, driver, access }: ExecutorEndpointOpti
     }
     const executor = executorOf(state, call);
     if (typeof executor === 'string') return respond(400, executor);
+    const isOtherAccount = subject === null && access.isClosed && !hasAccountOf(executor, exchange.request.local);
+    if (isOtherAccount) return respond(403, OTHER_ACCOUNT);
     const impostor = subject === null ? null : validateClaims(subject, namesOf(executor));
     if (impostor !== null) return respond(403, impostor);
     if (message?.type === 'EXECUTOR_SUBSCRIBE') {

@@ -3,6 +3,7 @@
  * from the current state. Calls about resource providers return 501 with a text. Facts:
  * `Http::api`, `Http::_api` of Mesos' agent.
  */
+import { mayCallMetrics } from '../../../authorizer/authorizer.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { REFUSED, type Subject } from '../../../platform/http/access.js';
 import { respondText } from '../../../platform/http/responses.js';
@@ -116,6 +117,8 @@ function mayCall(context: AgentReadContext, subject: Subject, request: AgentOper
   switch (request.type) {
     case 'GET_FLAGS':
       return access.approves(subject, 'VIEW_FLAGS');
+    case 'GET_METRICS':
+      return mayCallMetrics(access.authorizer, subject);
     case 'SET_LOGGING_LEVEL':
       return access.approves(subject, 'SET_LOG_LEVEL');
     case 'PRUNE_IMAGES':

@@ -115,11 +115,16 @@ function fieldsOf(name: string, before: SavedContext | undefined, flags: SetFlag
   return { master, ...defined({ ...pair, ...(isPair ? {} : { credential: knownCredential }) }), ...certificates };
 }
 
-export async function setContext(name: string, flags: SetFlags, context: CommandContext): Promise<void> {
-  const { environment, err } = context;
+/** Throws MeteError INVALID_ARGUMENT. */
+export function checkContextName(name: string): void {
   if (!/^[\p{L}\p{N}][\p{L}\p{N}.:/@_-]*$/u.test(name)) {
     rejectValue('context', name, 'it is not a name', 'use letters, digits and . : / @ _ -');
   }
+}
+
+export async function setContext(name: string, flags: SetFlags, context: CommandContext): Promise<void> {
+  const { environment, err } = context;
+  checkContextName(name);
   const { before, after } = await changeContexts(environment, (saved) => {
     const fields = fieldsOf(name, saved.contexts.get(name), flags);
     // Rejects files that cannot be used.

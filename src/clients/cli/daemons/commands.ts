@@ -21,8 +21,18 @@ type Done = (code: number) => void;
 /** Users of tasks and images can read what an agent creates for them. Private files have modes of their own. */
 const READABLE = 0o022;
 
-function serveAndAnnounce(name: string, daemon: Daemon, logger: Logger, context: CommandContext): Promise<number> {
-  const announce = (): void => context.out(`mete ${name} on ${urlOf(daemon)}`);
+async function serveAndAnnounce(
+  name: string,
+  daemon: Daemon,
+  logger: Logger,
+  { out }: CommandContext,
+): Promise<number> {
+  // The output of a child of `mete up` goes to a log, which is no place for a token.
+  const invitation = process.send === undefined ? ((await daemon.invitation?.()) ?? null) : null;
+  const announce = (): void => {
+    out(`mete ${name} on ${urlOf(daemon)}`);
+    if (invitation !== null) out(`To add a machine within 24 hours, run this on it:\n${invitation}`);
+  };
   return serve(daemon, announce, (line) => logger.log('info', line));
 }
 
@@ -68,6 +78,9 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
     for (const line of await explainIsolation({ ...config, workDir })) context.out(line);
     return 0;
   }
+  // Other accounts can read the command line of a process.
+  if (given['token'] !== undefined)
+    process.title = [process.argv0, ...process.argv.slice(1)].join(' ').replace(/METE1\.\S+/, '-');
   const logger = createLogger('agent', config);
   const { startAgentProcess } = await import('../../../daemon/agent.js');
   const stop = endTasks === true ? 'end' : 'leave';

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
 import { counted } from '../../../base/counted.js';
+import { LOCAL_OPERATOR } from '../../../base/local-peer.js';
 import { flagOf } from '../../../platform/settings/setting.js';
 import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
 import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
-import { clusterExposure } from '../../../daemon/settings/warnings.js';
 import { parseResources } from '../../../resources/parse-text.js';
 import { printLot } from '../../../resources/print-text.js';
 import { countRanges, type Ranges } from '../../../resources/ranges.js';
@@ -106,6 +106,12 @@ function growthFlags({ resources }: UpConfiguration, { environment }: CommandCon
   return resources === undefined && !hasPolicy ? ['--reconfiguration-policy', 'additive'] : [];
 }
 
+/** A master with certificates starts only if its operators are named. Here, whoever runs the command is one. */
+function operatorFlags({ operators, tlsCa, insecure }: UpConfiguration): string[] {
+  const names = operators ?? (tlsCa === undefined || insecure ? [] : [LOCAL_OPERATOR]);
+  return names.length === 0 ? [] : [`--operators=${names.join()}`];
+}
+
 /** Starts the cluster, unless `signal` is aborted. Throws MeteError UNAVAILABLE. */
 export async function startCluster(
   options: UpConfiguration,
@@ -119,8 +125,7 @@ export async function startCluster(
   const common = ['--transport', options.transport, '--log-level', options.logLevel, '--log-format', logFormat];
   common.push(...tlsFlags(options));
   // All processes append to the same file; each line contains the process name.
-  // `serveCluster` warns instead.
-  common.push('--insecure');
+  if (options.insecure) common.push('--insecure');
   if (options.allowedHosts !== undefined) common.push('--allowed-hosts', options.allowedHosts.join(','));
   if (logFile !== undefined) common.push('--log-file', resolve(logFile));
   const { agents, resources } = options;
@@ -132,7 +137,7 @@ export async function startCluster(
     ip: options.ip ?? '127.0.0.1',
     port: options.port,
     resourcesOf,
-    masterFlags: [...common, '--engine', options.engine],
+    masterFlags: [...common, '--engine', options.engine, ...operatorFlags(options)],
     agentFlags: [...common, ...growthFlags(options, context)],
     workDir: options.workDir,
     self: context.self,
@@ -142,10 +147,7 @@ export async function startCluster(
 
 /** Starts the cluster, prints its address, and runs it until it is stopped. Returns the exit code. */
 export async function serveCluster(config: UpConfiguration, context: CommandContext): Promise<number> {
-  const { out, err } = context;
-  const exposure = clusterExposure(config);
-  if (exposure !== null) err(`mete: warning: ${exposure}`);
-
+  const { out } = context;
   const cluster = await cancellable(({ signal }) => startCluster(config, context, signal));
   const isSecure = config.tlsCert !== undefined;
   const daemon: Daemon = { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };

@@ -41,7 +41,7 @@ const LOAD: Topics = {
 const MASTER: Topics = {
   Address: `${ADDRESS} cluster domain`,
   'Stored state': 'work-dir registry registry-*',
-  'Standby masters (docs/operate/high-availability.md)': 'zk zk-session-timeout quorum',
+  'Standby masters (docs/operate/high-availability.md)': 'zk zk-* quorum',
   'Security (docs/operate/security.md)':
     'insecure credentials authenticate-* authentication-* bind-agent-ids session-key operators readers acls ' +
     'root-submissions rate-limits audit-log',
@@ -60,7 +60,7 @@ const MASTER: Topics = {
 };
 
 const AGENT: Topics = {
-  'Master and directories': 'master work-dir runtime-dir',
+  'Master and directories': 'master token token-file work-dir runtime-dir',
   Address: ADDRESS,
   Resources: 'resources attributes domain devices device-* gpu-*',
   'Users of tasks (docs/operate/task-users.md)': 'switch-user default-task-user task-users secret-dir',

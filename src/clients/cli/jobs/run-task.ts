@@ -1,6 +1,7 @@
 /** Runs a command as the only task of a framework, prints its output and returns its exit status. */
 import { createReadStream } from 'node:fs';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
+import type { AgentAccess } from '../../../framework/task/shell/agent-reader.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
@@ -14,7 +15,6 @@ import { onClosedOutput } from '../closed-output.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { reachMaster, withReachableMaster } from '../reach-master.js';
 import { withShortIds } from '../short-ids.js';
-import type { AgentAccess } from '../tasks/agent-files.js';
 import type { ServerSettings } from './detached/package.js';
 import { type AttachedFiles, attachFiles } from './files/attached-files.js';
 import { inputFile } from './files/command-input.js';

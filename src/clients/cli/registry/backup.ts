@@ -24,6 +24,8 @@ export interface RegistryBackup {
   /** The last master that wrote to it. */
   readonly leader: MasterInfo | null;
   readonly registry: RegistrySnapshot;
+  /** The certificate and private key of the master's own authority, in PEM. */
+  readonly authority?: string | undefined;
 }
 
 export function backupOf(registry: Registry, leader: MasterInfo | null, version: number): RegistryBackup {
@@ -68,7 +70,7 @@ export function writeBackup(path: string, backup: RegistryBackup): void {
 }
 
 /** Reads the registry from a backup. Throws MeteError: NOT_FOUND, INVALID_SNAPSHOT, REGISTRY_TOO_NEW. */
-export function readBackup(path: string): Registry {
+export function readBackup(path: string): { readonly registry: Registry; readonly authority?: string | undefined } {
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(path);
@@ -77,7 +79,7 @@ export function readBackup(path: string): Registry {
     throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason, hint: 'give the path of a backup', cause });
   }
   const backup = parse(path, decodeText(bytes, { field: 'file', value: path }));
-  const { mete, form } = backup;
+  const { mete, form, authority } = backup;
   if (mete !== 'registry') throw noBackup(path, 'it is not a registry backup');
   if (typeof form === 'number' && form > REGISTRY_FORM) {
     const hint = 'use the version of mete that wrote it, or a later one';
@@ -89,11 +91,16 @@ export function readBackup(path: string): Registry {
     });
   }
 
-  if (form === REGISTRY_FORM) return restoreRegistry(backup['registry']);
+  if (form === REGISTRY_FORM) {
+    return {
+      registry: restoreRegistry(backup['registry']),
+      authority: typeof authority === 'string' ? authority : undefined,
+    };
+  }
 
   const registry = restoreRegistry(migrateBackup(backup));
   migrateJobs(registry.jobs);
-  return registry;
+  return { registry };
 }
 
 function parse(path: string, text: string): Readonly<Record<string, unknown>> {

@@ -9,6 +9,7 @@ import { renameSync } from 'node:fs';
 import type { Command } from 'commander';
 import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
+import { orElse } from '../../../base/or-else.js';
 import type { RegistryBackend, RegistryImage } from '../../../base/registry-backend.js';
 import { withTimeout } from '../../../base/wait.js';
 import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
@@ -17,9 +18,12 @@ import { historyDirOf, MASTER_SETTINGS } from '../../../daemon/settings/master-s
 import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { defaultWorkDir } from '../../../daemon/work-dir.js';
 import { openRegistryAt } from '../../../platform/ha/open-registry.js';
+import { readIfPresent } from '../../../platform/system/files.js';
+import { authorityPath, storeAuthority } from '../../../platform/tls/authority.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
 import { printRoundBytes } from '../../../base/size.js';
+import type { Registry } from '../../../protocol/stored/registry.js';
 import { lostHistoryWarning } from './lost-history.js';
 import { markBackup } from './mark-backup.js';
 import { referencesOf } from '../../../jobs/shell/store/references.js';
@@ -214,7 +218,8 @@ async function check(flags: Flags, { out, environment }: CommandContext): Promis
 }
 
 async function backup(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
-  const { registry, leader, version } = await find(locationOf(flags, environment));
+  const location = locationOf(flags, environment);
+  const { registry, leader, version } = await find(location);
   if (flags.force !== true) refuseExisting(file);
 
   // The files come first, so that a backup file never lacks them.
@@ -222,7 +227,8 @@ async function backup(file: string, flags: Flags, { out, err, environment }: Com
   const store = references.length === 0 ? null : await storeOf(flags, environment);
   const copied = store && (await visitFiles(references, store, await openObjects(storeOfBackup(file), environment)));
 
-  writeBackup(file, backupOf(registry, leader, version));
+  const authority = location.workDir === undefined ? null : readIfPresent(authorityPath(location.workDir));
+  writeBackup(file, { ...backupOf(registry, leader, version), authority: authority ?? undefined });
   out(`${file}: version ${version}, ${counted(registry.agents.size, 'agent')}`);
   if (store !== null && copied !== null) {
     out(`${storeOfBackup(file)}: ${printRoundBytes(copied.bytes)} of files`);
@@ -251,8 +257,16 @@ function historyOf(
   return historyDirOf({ history: true, workDir: workDir ?? environment['METE_WORK_DIR'], historyDir });
 }
 
+/** A backup must readmit nobody who was removed since, and reopen no token that was used since. */
+function keepRemovals(restored: Registry, image: RegistryImage | null, place: string): void {
+  if (restored.admission !== null) restored.admission = { ...restored.admission, invitations: [] };
+  const replaced = image && orElse(() => readRegistry(image.entries, place).registry, null);
+  for (const id of replaced?.revoked ?? []) restored.revoked.add(id);
+  for (const member of replaced?.members.values() ?? []) restored.members.set(member.name, member);
+}
+
 async function restore(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
-  const registry = readBackup(file);
+  const { registry, authority } = readBackup(file);
   const location = locationOf(flags, environment);
   const references = referencesOf(registry.jobs);
   const store = references.length === 0 ? null : await storeOf(flags, environment);
@@ -270,6 +284,8 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
   const backend = await location.open();
   try {
     const image = before ? await location.inTime(backend, backend.load()) : null;
+    if (authority !== undefined && location.workDir !== undefined) storeAuthority(location.workDir, authority);
+    keepRemovals(registry, image, location.name);
     const replaced = image === null ? null : jobsIn(image);
     const changes = image === null ? [] : jobChanges(replaced, registry.jobs.jobs);
     // The history and the users' tools still know the numbers of the lost jobs.

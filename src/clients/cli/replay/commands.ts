@@ -25,6 +25,7 @@ export function addReplayCommand(program: Command, context: CommandContext, done
     .option('--port <port>', 'port to listen on with --serve (default: any free port)', (text) =>
       PORT.read(text, '--port'),
     )
+    .option('--insecure', 'with --serve: let other accounts and machines read the journal, too')
     .option('--diff <engines>', 'compare two engines, as native,typescript; print the first difference')
     .option('--against <file>', 'compare with another journal or file of digests; print the first difference')
     .option('--digests <file>', 'write digests of state and effects to this file, to compare versions of mete')

@@ -46,6 +46,7 @@ export interface ReplayFlags extends Readonly<Record<string, unknown>> {
   readonly sorters?: Sorters;
   readonly serve?: boolean;
   readonly ip?: string;
+  readonly insecure?: boolean;
   readonly port?: number;
 }
 
@@ -277,7 +278,7 @@ async function serveReplay(path: string, flags: ReplayFlags, context: CommandCon
   const { factory } = replayEngine(flags, context);
   const { ip: host = '127.0.0.1', port = 0, fromEvent, at } = flags;
   const { startJournalServer } = await import('./serve-journal.js');
-  const server = await startJournalServer({ path, engine: factory, host, port });
+  const server = await startJournalServer({ path, engine: factory, host, port, insecure: flags.insecure === true });
   const { position } = server;
   if (fromEvent !== undefined) await position.move({ event: fromEvent });
   else if (at !== undefined) {

@@ -10,6 +10,7 @@ import type { Exchange, ExchangeHandler } from '../../../base/exchange.js';
 import { atMost } from '../../../base/wait.js';
 import { createAccess } from '../../../platform/http/access.js';
 import { readBody } from '../../../platform/http/body.js';
+import { isPublicPath } from '../../../platform/http/endpoints.js';
 import { parseJsonBody } from '../../../platform/http/json-body.js';
 import { respondJson } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';
@@ -35,6 +36,8 @@ export interface JournalServerOptions {
   readonly engine: EngineFactory;
   readonly host: string;
   readonly port: number;
+  /** Everyone who reaches the port may read; otherwise only this account and root, on this machine. */
+  readonly insecure?: boolean;
 }
 
 const MAX_BODY_BYTES = 4096;
@@ -130,13 +133,19 @@ export async function startJournalServer({
   engine,
   host,
   port,
+  insecure = false,
 }: JournalServerOptions): Promise<Daemon & { readonly position: JournalPosition }> {
   const reader = openJournal<MasterEvent>(path);
   const extent = await measureJournal(reader).finally(() => reader.close());
   const position = new JournalPosition(() => openReplay(path, engine));
   await position.move({ event: 1 });
   const { transport } = await chooseTransport();
-  const listener = await transport.listen({ host, port, onExchange: withSameOrigin(handlerOf(position, extent)) });
+  const handle = withSameOrigin(handlerOf(position, extent));
+  const access = createAccess({ isClosed: !insecure });
+  const onExchange: ExchangeHandler = (exchange) => {
+    if (isPublicPath(exchange.request.path) || access.admitsPeer(exchange)) handle(exchange);
+  };
+  const listener = await transport.listen({ host, port, trustsOwner: ({ isOperator }) => isOperator, onExchange });
   return {
     address: hostPort(host, listener.port),
     position,

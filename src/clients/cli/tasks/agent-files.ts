@@ -1,9 +1,14 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
-import type { Agent } from 'node:http';
+import { Agent } from 'node:http';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
-import type { PrincipalSecret } from '../../../platform/settings/credentials.js';
-import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
+import {
+  type AgentAccess,
+  type AgentReader,
+  agentReader,
+  type AgentWay,
+  tokenPath,
+} from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import {
   readRemoteArchive,
@@ -16,7 +21,7 @@ import type { AgentStateJson, ShortOutputJson } from '../../../protocol/agent-re
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
-import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import type { MasterClient } from '../master-client.js';
 import { deadlineAfter, textOf } from '../response-deadline.js';
 
 export interface FilePart {
@@ -49,14 +54,13 @@ const TIMEOUT_MS = 10_000;
 const STATE_TIMEOUT_MS = 1500;
 
 async function requestJson(
-  url: string,
-  authorization: string | undefined,
-  tls: TlsIdentity | null,
-  pool?: Agent,
+  { server, authorization, tls, pool }: Source,
+  path: string,
   body?: object,
   timeoutMs = TIMEOUT_MS,
 ): Promise<unknown> {
   const headers = authorization === undefined ? {} : { authorization };
+  const url = `${tls === null ? 'http' : 'https'}://${server}${path}`;
   const post = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
   const deadline = deadlineAfter(timeoutMs);
   deadline.start();
@@ -104,29 +108,40 @@ function queryOf(path: string): string {
   return new URLSearchParams({ path }).toString();
 }
 
-export interface AgentAccess {
-  /** Sent only if the agent requires authentication. */
-  readonly credential: PrincipalSecret | null;
-  /** Null: clear text. */
-  readonly tls: TlsIdentity | null;
+/** Connections are closed before the time that an agent announces. */
+const IDLE_MS = 4000;
+
+/** The address in the `pid` of an agent: `host:port`. */
+export function addressOf({ pid }: AgentJson): string {
+  return pid.replace(/^.*@/, '');
 }
 
-/** `pool`: connections to reuse. */
+export function readerOf(agent: AgentJson, access: AgentAccess, request: MasterClient): AgentReader {
+  const ip = addressOf(agent).replace(/^\[|\]?:\d+$/g, '');
+  return agentReader(access, ip, () => request(tokenPath(agent.id)));
+}
+
+type Source = AgentWay & { readonly server: string; readonly pool: Agent | undefined };
+
 export function filesOfAgent(
   agent: AgentJson,
-  tls: TlsIdentity | null,
   reader: AgentReader,
-  pool?: Agent,
+  reusesConnections = false,
 ): AgentFiles & AgentOutputs {
-  const { hostname, port, pid } = agent;
-  const scheme = tls === null ? 'http' : 'https';
-  let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
+  let servers = [...new Set([hostPort(agent.hostname, agent.port), addressOf(agent)])];
+  const pools = new Map<boolean, Agent>();
+  const poolFor = async ({ tls }: AgentWay): Promise<Agent | undefined> => {
+    if (!reusesConnections) return undefined;
+    const Pool = tls === null ? Agent : (await import('node:https')).Agent;
+    if (!pools.has(tls === null)) pools.set(tls === null, new Pool({ keepAlive: true, timeout: IDLE_MS }));
+    return pools.get(tls === null);
+  };
   /** Runs a request at the first address that responds. */
-  const send = async <T>(request: (server: string, authorization: string | undefined) => Promise<T>): Promise<T> => {
+  const send = async <T>(request: (source: Source) => Promise<T>): Promise<T> => {
     let last: MeteError | null = null;
     for (const server of servers) {
       try {
-        const result = await reader((authorization) => request(server, authorization));
+        const result = await reader(async (way) => request({ ...way, server, pool: await poolFor(way) }));
         servers = [server];
         return result;
       } catch (error) {
@@ -144,9 +159,7 @@ export function filesOfAgent(
     timeoutMs?: number,
   ): Promise<T | null> => {
     try {
-      return (await send((server, auth) =>
-        requestJson(`${scheme}://${server}${path}`, auth, tls, pool, body, timeoutMs),
-      )) as T;
+      return (await send((source) => requestJson(source, path, body, timeoutMs))) as T;
     } catch (error) {
       if (error instanceof MeteError && error.cause instanceof StatusError && missing.includes(error.cause.status)) {
         return null;
@@ -166,11 +179,8 @@ export function filesOfAgent(
       const found = await json<{ outputs: (ShortOutputJson | null)[] }>('/files/outputs', [], { directories });
       return found!.outputs;
     },
-    read: (path, part, onData) =>
-      send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, pool, onData })),
-    readArchive: (path, onData) =>
-      send((server, authorization) => readRemoteArchive({ server, path, authorization, tls, pool, onData })),
-    readLog: (path, request, onData) =>
-      send((server, authorization) => readRemoteLog({ server, path, authorization, tls, pool }, request, onData)),
+    read: (path, part, onData) => send((source) => readRemoteFile({ ...source, path, ...part, onData })),
+    readArchive: (path, onData) => send((source) => readRemoteArchive({ ...source, path, onData })),
+    readLog: (path, request, onData) => send((source) => readRemoteLog({ ...source, path }, request, onData)),
   };
 }

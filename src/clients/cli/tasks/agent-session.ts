@@ -6,18 +6,20 @@ import { randomUUID } from 'node:crypto';
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
+import { defined } from '../../../base/defined.js';
 import { type ErrorCode, MeteError } from '../../../base/errors.js';
 import { PROGRAM_HEADER } from '../../../base/exchange.js';
 import { hostPort } from '../../../base/host-port.js';
 import { withExitCode } from '../../../base/start-error.js';
-import { basicAuthorization } from '../../../platform/settings/credentials.js';
+import type { AgentReader, AgentWay } from '../../../framework/task/shell/agent-reader.js';
+import { StatusError } from '../../../platform/http/read-remote-file.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
 import { factsOfResponse } from '../../../protocol/error-header.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { EXIT_CODE_HEADER } from '../../../protocol/messages/command-exit.js';
-import type { AgentAccess } from './agent-files.js';
+import { addressOf } from './agent-files.js';
 
 export interface SessionCommand {
   readonly value: string;
@@ -34,7 +36,7 @@ export interface WindowSize {
 
 export interface SessionOptions {
   readonly agent: AgentJson;
-  readonly access: AgentAccess;
+  readonly reader: AgentReader;
   /** The container of the task's executor. */
   readonly parent: string;
   readonly command: SessionCommand;
@@ -76,13 +78,14 @@ const HINTS: Readonly<Record<number, string>> = {
 /** Connects to the agent at its hostname, or else its IP address, with the credential only if it is required. */
 class AgentClient {
   private servers: string[];
-  private authorization: string | undefined;
+  /** That of the last call. */
+  private way: AgentWay = { tls: null };
 
   constructor(
-    { hostname, port, pid }: AgentJson,
-    private readonly access: AgentAccess,
+    agent: AgentJson,
+    private readonly reader: AgentReader,
   ) {
-    this.servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
+    this.servers = [...new Set([hostPort(agent.hostname, agent.port), addressOf(agent)])];
   }
 
   /** Sends a call. Rejects with MeteError, also for error statuses. */
@@ -111,29 +114,37 @@ class AgentClient {
 
   /** Opens a request with a streamed body. */
   open(headers: Readonly<Record<string, string>>): ClientRequest {
-    const authorization = this.authorization === undefined ? {} : { authorization: this.authorization };
+    const { tls, authorization } = this.way;
     const own = { accept: JSON_TYPE, [PROGRAM_HEADER]: '1' };
-    const options = { method: 'POST', agent: false, headers: { ...own, ...authorization, ...headers } };
-    const { tls } = this.access;
+    const options = { method: 'POST', agent: false, headers: { ...own, ...defined({ authorization }), ...headers } };
     const address = `${this.servers[0]}/api/v1`;
     if (tls === null) return httpRequest(`http://${address}`, options);
     return httpsRequest(`https://${address}`, { ...clientOptions(tls, 'agent'), ...options });
   }
 
   private async send(text: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
+    const sendBy = async (way: AgentWay): Promise<IncomingMessage> => {
+      this.way = way;
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        const sent = this.open({ 'content-type': JSON_TYPE, ...headers });
+        sent.once('response', resolve).once('error', reject).end(text);
+      });
+      if (response.statusCode === 401) throw new StatusError(401, await readText(response));
+      return response;
+    };
     for (;;) {
       try {
-        const response = await new Promise<IncomingMessage>((resolve, reject) => {
-          const sent = this.open({ 'content-type': JSON_TYPE, ...headers });
-          sent.once('response', resolve).once('error', reject).end(text);
-        });
-        const isDenied = response.statusCode === 401;
-        const { credential } = this.access;
-        if (!isDenied || credential === null || this.authorization !== undefined) return response;
-        response.resume();
-        this.authorization = basicAuthorization(credential);
+        return await this.reader(sendBy);
       } catch (error) {
         const [server, ...others] = this.servers;
+        if (error instanceof StatusError) {
+          throw new MeteError('NOT_AUTHENTICATED', {
+            field: 'agent',
+            value: server,
+            reason: error.message,
+            hint: HINTS[401]!,
+          });
+        }
         const { reason, hint } = explainTls(error as Error, 'server') ?? {
           reason: (error as Error).message,
           hint: 'commands are sent to the agent directly: check that its address can be reached from here',
@@ -175,8 +186,8 @@ async function readOutput(response: IncomingMessage, { agent, onOutput }: Sessio
 
 /** Starts the command. Rejects with MeteError. */
 export async function openSession(options: SessionOptions): Promise<Session> {
-  const { agent, access, parent, command, size } = options;
-  const client = new AgentClient(agent, access);
+  const { agent, reader, parent, command, size } = options;
+  const client = new AgentClient(agent, reader);
   const containerId = { value: randomUUID(), parent: { value: parent } };
   const container = size === null ? {} : { container: { type: 'MESOS', tty_info: { window_size: size } } };
   const accept = { accept: RECORD_TYPE, 'message-accept': JSON_TYPE };

@@ -11,6 +11,7 @@ import { taskTextOf } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import { checkUtf8 } from '../raw-arguments.js';
 import { printError } from '../report-error.js';
+import { readerOf } from './agent-files.js';
 import { openSession, type Session, type SessionCommand, type WindowSize } from './agent-session.js';
 
 export interface ExecFlags extends ClientFlags {
@@ -143,7 +144,7 @@ async function runInContainer(
   const { stdout } = process;
   const opening = openSession({
     agent,
-    access: accessOf(flags, context),
+    reader: readerOf(agent, accessOf(flags, context), clientOf(flags, context)),
     parent,
     command: commandOf(inDirectoryOf(task, parent, words.length === 0 ? ['sh'] : words), flags, context),
     size: tty ? sizeOf(stdout) : null,

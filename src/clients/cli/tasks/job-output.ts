@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
+import type { AgentAccess } from '../../../framework/task/shell/agent-reader.js';
 import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { hasEnded, latestTasks } from '../../columns/jobs.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
@@ -13,7 +14,6 @@ import { readJob } from '../jobs/managed/requests.js';
 import { instanceRuns, taskOfInstance } from '../../common/runs.js';
 import { tasksOfJob } from '../../common/task-lists.js';
 import type { MasterClient } from '../master-client.js';
-import type { AgentAccess } from './agent-files.js';
 import { ArrayWatch, isArray } from './array-watch.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';

@@ -1,14 +1,11 @@
 /** The directory of a task on its agent. */
-import { Agent } from 'node:http';
 import { MeteError } from '../../../base/errors.js';
-import { agentReader, tokenPath } from '../../../framework/task/shell/agent-reader.js';
+import type { AgentAccess } from '../../../framework/task/shell/agent-reader.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { directoriesOf } from '../../columns/tasks.js';
 import { agentOf } from '../../common/runs.js';
 import type { MasterClient } from '../master-client.js';
-import { type AgentAccess, type AgentFiles, type AgentOutputs, filesOfAgent } from './agent-files.js';
-
-const IDLE_MS = 4000;
+import { type AgentFiles, type AgentOutputs, filesOfAgent, readerOf } from './agent-files.js';
 
 export interface Sandbox {
   readonly files: AgentFiles;
@@ -18,9 +15,9 @@ export interface Sandbox {
 
 export async function filesOfTask(
   request: MasterClient,
-  { credential, tls }: AgentAccess,
+  access: AgentAccess,
   task: TaskJson,
-  pool?: Agent,
+  reusesConnections = false,
 ): Promise<AgentFiles & AgentOutputs> {
   const agent = await agentOf(request, task);
   if (agent === undefined) {
@@ -32,8 +29,7 @@ export async function filesOfTask(
       hint,
     });
   }
-  const reader = agentReader(credential, () => request(tokenPath(agent.id)));
-  return filesOfAgent(agent, tls, reader, pool);
+  return filesOfAgent(agent, readerOf(agent, access, request), reusesConnections);
 }
 
 /** The agents of many tasks. Each is looked up once, and its connections are reused. */
@@ -47,7 +43,7 @@ export class TaskAgents {
 
   /** Throws as `openSandbox`. */
   filesOf(task: TaskJson): Promise<AgentFiles & AgentOutputs> {
-    const files = this.known.get(task.slave_id) ?? this.connect(task);
+    const files = this.known.get(task.slave_id) ?? filesOfTask(this.request, this.access, task, true);
     this.known.set(task.slave_id, files);
     return files;
   }
@@ -55,12 +51,6 @@ export class TaskAgents {
   /** Call it after a failure: the agent may return at another address. */
   forget({ slave_id }: TaskJson): void {
     this.known.delete(slave_id);
-  }
-
-  private async connect(task: TaskJson): Promise<AgentFiles & AgentOutputs> {
-    const Pool = this.access.tls === null ? Agent : (await import('node:https')).Agent;
-    // With a timeout, Node closes idle connections before the time that the server announces.
-    return filesOfTask(this.request, this.access, task, new Pool({ keepAlive: true, timeout: IDLE_MS }));
   }
 }
 

@@ -1,36 +1,70 @@
 /**
- * Authenticates the reads of a client with a password at an agent. Agents of `mete certs` know no passwords, so the
- * client gets a token from the master, as the web UI does. An agent that rejects the token gets the password.
+ * Authenticates a client at an agent. An agent may know neither the client's password nor its account, so the client
+ * gets a token from the master, as the web UI does. An agent that rejects the token gets the password.
  */
-import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
+import { MeteError } from '../../../base/errors.js';
 import { StatusError } from '../../../platform/http/read-remote-file.js';
+import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
+import { isOwnAddress } from '../../../platform/system/own-addresses.js';
+import { type TlsIdentity, trusting } from '../../../platform/tls/tls.js';
+import type { AgentTokenJson } from '../../../protocol/join.js';
 
-/** Runs a read with the value of its Authorization header; repeats it with other values after 401. */
-export type AgentReader = <T>(read: (authorization: string | undefined) => Promise<T>) => Promise<T>;
+export interface AgentAccess {
+  /** Sent only if the agent requires authentication. */
+  readonly credential: PrincipalSecret | null;
+  /** Null: the client talks to the master in clear text. */
+  readonly tls: TlsIdentity | null;
+}
+
+/** How to send a request. */
+export interface AgentWay {
+  readonly authorization?: string | undefined;
+  readonly tls: TlsIdentity | null;
+}
+
+/** Runs a request, and repeats it in other ways after a StatusError with 401. */
+export type AgentReader = <T>(read: (way: AgentWay) => Promise<T>) => Promise<T>;
 
 /** Where the master signs tokens for an agent. */
 export function tokenPath(agentId: string): string {
   return `/session/agents/${encodeURIComponent(agentId)}`;
 }
 
-/** `requestToken` returns the master's response to `tokenPath`. It is called again when a token has expired. */
-export function agentReader(credential: PrincipalSecret | null, requestToken: () => Promise<unknown>): AgentReader {
-  if (credential === null) return (read) => read(undefined);
-  const password = basicAuthorization(credential);
-  const newToken = async (): Promise<string> => {
-    const response = (await requestToken().catch(() => null)) as { readonly token?: string | null } | null;
-    return typeof response?.token === 'string' ? `Bearer ${response.token}` : password;
+/**
+ * `requestToken` returns the master's response to `tokenPath`, and throws MeteError UNAVAILABLE if there is none. It is
+ * called again when a token has expired.
+ */
+export function agentReader(
+  { credential, tls }: AgentAccess,
+  agentIp: string,
+  requestToken: () => Promise<unknown>,
+): AgentReader {
+  const password = credential === null ? undefined : basicAuthorization(credential);
+  // Only the master can say whether a request to another machine may go in clear text.
+  const isFar = tls === null && !isOwnAddress(agentIp);
+  const askMaster = async (): Promise<AgentWay> => {
+    const response = await requestToken().catch((error: unknown) => {
+      if (isFar && error instanceof MeteError && error.code === 'UNAVAILABLE') throw error;
+    });
+    const { token = null, ca } = (response ?? {}) as Partial<AgentTokenJson>;
+    return {
+      authorization: token === null ? undefined : `Bearer ${token}`,
+      tls: isFar && ca !== undefined ? trusting(ca) : tls,
+    };
   };
-  let accepted: string | undefined;
+
+  let accepted: AgentWay | null = isFar ? null : { tls };
   return async (read) => {
-    let authorization = accepted;
+    let way = (accepted ??= await askMaster());
     for (let attempt = 0; ; attempt++) {
       try {
-        return await read(authorization);
+        return await read(way);
       } catch (error) {
-        const isRejected = error instanceof StatusError && error.status === 401;
-        if (!isRejected || (attempt > 0 && authorization === password)) throw error;
-        authorization = accepted = attempt === 0 ? await newToken() : password;
+        if (!(error instanceof StatusError && error.status === 401)) throw error;
+        const next = attempt === 0 ? await askMaster() : { tls: way.tls };
+        const authorization = next.authorization ?? password;
+        if (authorization === undefined || (attempt > 0 && authorization === way.authorization)) throw error;
+        way = accepted = { ...next, authorization };
       }
     }
   };

@@ -1,6 +1,6 @@
 /** Runs one command on a cluster, with its input and output, and waits for its end, like mesos-execute. */
 import { defined } from '../../../base/defined.js';
-import { MeteError } from '../../../base/errors.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { UI_HEADER } from '../../../base/exchange.js';
 import { frameworkUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
@@ -8,13 +8,13 @@ import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { hostPort } from '../../../platform/transport/transport.js';
 import { commandFramework } from '../../../protocol/messages/command-framework.js';
-import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
+import type { FrameworkInfo, MasterInfo } from '../../../protocol/messages/framework.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../driver/core/calls.js';
 import { outcomeOf } from '../core/outcome.js';
 import { roleOf, type TaskTemplate } from '../core/template.js';
-import { agentReader, tokenPath } from './agent-reader.js';
+import { type AgentAccess, agentReader, tokenPath } from './agent-reader.js';
 import { rejectedError } from './execute-errors.js';
 import { type ClientOptions, type OneTask, type Placement, runOneTask } from './run-one-task.js';
 import { sendInput } from './task-input.js';
@@ -88,7 +88,7 @@ function frameworkInfoOf(options: ExecuteOptions, user: string | undefined): Fra
 
 const TOKEN_TIMEOUT_MS = 10_000;
 
-type Sandbox = Omit<TaskOutputOptions, 'onOutput'> & { readonly authorization: string | undefined };
+type Sandbox = Omit<TaskOutputOptions, 'onOutput'>;
 
 /** Where the files of a command are; null if the offer has no address. The command executor has the id of its task. */
 export function sandboxOf(
@@ -99,16 +99,32 @@ export function sandboxOf(
   const { ip, hostname, port } = url?.address ?? {};
   const host = ip ?? hostname;
   if (host === undefined || port === undefined) return null;
-  const authorization = credential === undefined ? undefined : basicAuthorization(credential);
-  const authenticated = agentReader(credential ?? null, async () => {
-    const leader = master()?.address;
-    const server = hostPort(leader?.ip ?? leader?.hostname ?? '', leader?.port ?? 0);
-    const address = `${tls === undefined ? 'http' : 'https'}://${server}${tokenPath(agentId)}`;
-    const headers = { authorization: authorization ?? '', [UI_HEADER]: '1' };
-    const signal = AbortSignal.timeout(TOKEN_TIMEOUT_MS);
-    return (await sendRequest(tls ?? null, address, { headers, signal, server: 'master' })).json();
-  });
-  return { agent: hostPort(host, port), frameworkId, executorId, authorization, authenticated, tls };
+  const access = { credential: credential ?? null, tls: tls ?? null };
+  const authenticated = agentReader(access, host, () => requestToken(master()?.address, agentId, access));
+  return { agent: hostPort(host, port), frameworkId, executorId, authenticated };
+}
+
+async function requestToken(
+  leader: MasterInfo['address'],
+  agentId: string,
+  { credential, tls }: AgentAccess,
+): Promise<unknown> {
+  const server = hostPort(leader?.ip ?? leader?.hostname ?? '', leader?.port ?? 0);
+  const url = `${tls === null ? 'http' : 'https'}://${server}${tokenPath(agentId)}`;
+  const headers = { [UI_HEADER]: '1', ...(credential && { authorization: basicAuthorization(credential) }) };
+  try {
+    const response = await sendRequest(tls, url, {
+      headers,
+      signal: AbortSignal.timeout(TOKEN_TIMEOUT_MS),
+      server: 'master',
+    });
+    const text = await response.text();
+    if (response.status >= 500) throw new Error(text);
+    return response.ok ? JSON.parse(text) : null;
+  } catch (cause) {
+    const detail = { reason: errorMessage(cause), hint: 'check that the master runs', cause };
+    throw new MeteError('UNAVAILABLE', { field: 'master', value: server, ...detail });
+  }
 }
 
 function followTask(options: ExecuteOptions, place: Placement, fail: (error: MeteError) => void): TaskOutput | null {

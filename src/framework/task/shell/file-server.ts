@@ -4,6 +4,7 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { MeteError } from '../../../base/errors.js';
+import { isLoopback } from '../../../base/host-port.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';
@@ -55,10 +56,11 @@ export interface FileServer {
 
 const USER = 'mete';
 
-/** `master`: the host of a master, or of a server of its election. */
-export async function placeTowards(master: string, isSecure: boolean, options: PlaceOptions): Promise<ServerPlace> {
+/** `master`: the host of a master, or of a server of its election. Agents on other machines always get TLS. */
+export async function placeTowards(master: string, hasTls: boolean, options: PlaceOptions): Promise<ServerPlace> {
   const advertisedHost = options.advertisedHost ?? (await localAddressTowards(master));
   const { transport } = await chooseTransport(options.transport);
+  const isSecure = hasTls || !isLoopback(advertisedHost);
   return { transport, isSecure, host: listenHostFor(advertisedHost), port: options.port ?? 0, advertisedHost };
 }
 

@@ -1,12 +1,13 @@
 /** Sends the input of a client to the command of a task, at the pace at which the command reads it. */
-import { request as httpRequest, type RequestOptions } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { globalAgent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientOptions } from '../../../platform/tls/tls.js';
+import { defined } from '../../../base/defined.js';
+import { StatusError } from '../../../platform/http/read-remote-file.js';
+import { sendRequest } from '../../../platform/tls/fetch.js';
+import type { AgentWay } from './agent-reader.js';
 import type { TaskOutputOptions } from './task-output.js';
 
-export interface TaskInputOptions extends Pick<TaskOutputOptions, 'agent' | 'frameworkId' | 'executorId' | 'tls'> {
-  readonly authorization?: string | undefined;
+export interface TaskInputOptions extends Omit<TaskOutputOptions, 'onOutput'> {
   readonly input: AsyncIterable<Uint8Array>;
   /** Aborted when the task has ended. */
   readonly signal: AbortSignal;
@@ -15,33 +16,21 @@ export interface TaskInputOptions extends Pick<TaskOutputOptions, 'agent' | 'fra
 const RETRY_MS = 200;
 const GONE = 410;
 
-interface Answer {
-  readonly status: number;
-  readonly text: string;
-}
-
-function post(url: string, data: Uint8Array, { authorization, tls, signal }: TaskInputOptions): Promise<Answer> {
-  const headers = {
-    'content-type': 'application/octet-stream',
-    'content-length': data.length,
-    ...(authorization === undefined ? {} : { authorization }),
-  };
-  const options: RequestOptions = { method: 'POST', headers, signal };
-  return new Promise((resolve, reject) => {
-    const request =
-      tls === undefined
-        ? httpRequest(`http://${url}`, options)
-        : httpsRequest(`https://${url}`, { ...options, agent: false, ...clientOptions(tls) });
-    request.on('error', reject).on('response', (response) => {
-      let text = '';
-      response
-        .setEncoding('utf8')
-        .on('data', (piece: string) => (text += piece))
-        .on('error', reject);
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
-    });
-    request.end(data);
+/** Throws StatusError unless the agent takes the data, or the command has ended. */
+async function post(
+  url: string,
+  body: Uint8Array,
+  { authorization, tls }: AgentWay,
+  signal: AbortSignal,
+): Promise<void> {
+  const headers = { 'content-type': 'application/octet-stream', ...defined({ authorization }) };
+  const request = { method: 'POST', headers, body, signal, server: 'agent' } as const;
+  const response = await sendRequest(tls, `${tls === null ? 'http' : 'https'}://${url}`, {
+    ...request,
+    pool: tls === null ? globalAgent : undefined,
   });
+  const text = await response.text();
+  if (response.status !== 200 && response.status !== GONE) throw new StatusError(response.status, text);
 }
 
 /**
@@ -49,19 +38,20 @@ function post(url: string, data: Uint8Array, { authorization, tls, signal }: Tas
  * restarts gets the data again.
  */
 export async function sendInput(options: TaskInputOptions): Promise<string | null> {
-  const { agent, frameworkId, executorId, input, signal } = options;
+  const { agent, frameworkId, executorId, authenticated, input, signal } = options;
   let position = 0;
   const send = async (data: Uint8Array, isLast: boolean): Promise<string | null> => {
     const query = { framework_id: frameworkId, executor_id: executorId, position: String(position) };
     const url = `${agent}/input?${new URLSearchParams({ ...query, last: String(isLast) }).toString()}`;
     while (!signal.aborted) {
-      const answer = await post(url, data, options).catch(() => null);
-      if (answer?.status === 200 || answer?.status === GONE) {
+      try {
+        await authenticated((way) => post(url, data, way, signal));
         position += data.length;
         return null;
+      } catch (error) {
+        // Otherwise the agent does not respond, or has not recovered yet.
+        if (error instanceof StatusError && error.status < 500) return error.message;
       }
-      // The agent does not respond, or has not recovered yet.
-      if (answer !== null && answer.status < 500) return answer.text.trim() || `status ${answer.status}`;
       await sleep(RETRY_MS);
     }
     return null;

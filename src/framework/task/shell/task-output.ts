@@ -7,7 +7,6 @@ import { errorMessage } from '../../../base/errors.js';
 import { sleep } from '../../../base/wait.js';
 import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
-import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import type { AgentReader } from './agent-reader.js';
 
 export type OutputStream = 'stdout' | 'stderr';
@@ -17,10 +16,7 @@ export interface TaskOutputOptions {
   readonly agent: string;
   readonly frameworkId: string;
   readonly executorId: string;
-  /** Absent: reads have no Authorization header. */
-  readonly authenticated?: AgentReader;
-  /** Certificates for the agent; absent: clear text. */
-  readonly tls?: TlsIdentity | undefined;
+  readonly authenticated: AgentReader;
   /** A promise delays the next read. */
   readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
 }
@@ -52,15 +48,15 @@ export function followOutput(options: TaskOutputOptions): TaskOutput {
 
 async function follow(
   name: OutputStream,
-  { agent, frameworkId, executorId, authenticated = (read) => read(undefined), tls, onOutput }: TaskOutputOptions,
+  { agent, frameworkId, executorId, authenticated, onOutput }: TaskOutputOptions,
   stop: AbortSignal,
   end: AbortController,
 ): Promise<string | null> {
   const path = `/frameworks/${frameworkId}/executors/${executorId}/runs/latest/${name}`;
-  const remote = { server: agent, tls, signal: stop };
+  const remote = { server: agent, signal: stop };
   const source: LogSource = {
     readLog: (from, request, onData) =>
-      authenticated((authorization) => readRemoteLog({ ...remote, authorization, path: from }, request, onData)),
+      authenticated((way) => readRemoteLog({ ...remote, ...way, path: from }, request, onData)),
   };
   const reader = new LogReader(source, path);
   let isNew = false;

@@ -77,6 +77,10 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
     return;
   }
   if (isChanging(state, id)) return;
+  // A machine leaves the cluster when its agent is marked gone, but must still learn that it has to end its tasks.
+  if (link.refusal !== undefined && link.principal !== null && state.goneAgents.has(id)) {
+    return shutDown(state, link, shutdownReason(state, link, call)!, effects);
+  }
   const forbidden = agentAccessRefusal(state, link, call.agentInfo, 'reregister');
   if (forbidden !== null) auditDenial(link, call.type, { reason: forbidden }, effects);
   const stolen = ownerRefusal(state, link, id);

@@ -2,6 +2,7 @@
  * `POST /api/v1`: the operator API. Validation has Mesos' order, status codes and texts. Reads are views of the
  * master's current state; writes go through the core as operator calls.
  */
+import { mayCallMetrics } from '../../../authorizer/authorizer.js';
 import type { Exchange, Responder } from '../../../base/exchange.js';
 import { MAX_VALUES } from '../../../base/parse-limits.js';
 import { MIB } from '../../../base/size.js';
@@ -69,6 +70,8 @@ export function operatorHandler(options: OperatorHandlerOptions): RouteHandler {
     if (request.type === 'SET_LOGGING_LEVEL') return setLevel(exchange, context, principal, request.body);
     const action = REQUIRED_ACTIONS[request.type];
     if (action !== undefined && !access.approves(principal, action)) return respond(403, '403 Forbidden.');
+    if (request.type === 'GET_METRICS' && !mayCallMetrics(access.authorizer, principal))
+      return respond(403, '403 Forbidden.');
     if (isLargeRead(request)) {
       return context.sharedReads.serve(exchange, [request.type, form, viewerOf(access, principal)], (batch) =>
         respondLarge(batch, form, largeReadOf(context, request, principal)),

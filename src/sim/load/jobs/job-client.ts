@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { createBackoff } from '../../../base/backoff.js';
 import { sleep } from '../../../base/wait.js';
 import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
+import { ownerKeyFor } from '../../../platform/system/socket-owners.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { countReceived, countSent, type WorkerContext } from '../worker-context.js';
 
@@ -33,6 +34,7 @@ export function createJobClient(context: WorkerContext, userSecret: string | nul
   const agent = tls === null ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true });
   const closing = new AbortController();
   let retries = 0;
+  let ownerKey: Record<string, string> | undefined;
 
   const exchange = (
     path: string,
@@ -40,6 +42,7 @@ export function createJobClient(context: WorkerContext, userSecret: string | nul
     credential: PrincipalSecret | null,
   ): Promise<IncomingMessage> => {
     const headers = {
+      ...(ownerKey ??= ownerKeyFor(`http://${context.master()}`)),
       ...(credential === null ? {} : { authorization: basicAuthorization(credential) }),
       ...(body === undefined ? {} : { 'content-type': 'application/json', 'content-length': body.length }),
     };

@@ -1,0 +1,55 @@
+/** Whom a master admits: the rules of its listener, its connections and its routes (docs/operate/security.md). */
+import { isLoopback } from '../base/host-port.js';
+import type { Link } from '../base/link.js';
+import { strangerText } from '../base/local-peer.js';
+import type { DriverTokens } from '../jobs/shell/driver-tokens.js';
+import type { Membership } from '../master/shell/members/membership.js';
+import type { AccessOptions } from '../platform/http/access.js';
+import { isPublicPath } from '../platform/http/endpoints.js';
+import type { Authority } from '../platform/tls/authority.js';
+import { createLinkAdmission } from '../platform/transport/link-admission.js';
+import type { ListenOptions } from '../platform/transport/transport.js';
+import type { MasterOptions } from './start-master.js';
+
+type Listening = Pick<ListenOptions, 'admission' | 'trustsOwner' | 'allowsClearText' | 'tls'>;
+
+export function listenerRules({ core, access = {}, authority, allowsClearText }: MasterOptions): Listening {
+  const { isClosed = false, credentials = new Map(), failures } = access;
+  const needsCredentials = core.authenticateAgents === true && core.authenticateFrameworks === true;
+  return {
+    // Clients have small limits until they authenticate.
+    admission: isClosed || needsCredentials ? createLinkAdmission({ credentials, failures }) : undefined,
+    // An open master must know its operators, too: they invite the agents that close the cluster.
+    trustsOwner: isClosed || authority !== undefined ? ({ isOperator }) => isOperator && !needsCredentials : undefined,
+    allowsClearText: allowsClearText === false ? isPublicPath : undefined,
+    ...(authority === undefined ? {} : { tls: authority.tls }),
+  };
+}
+
+/** Why a connection is not admitted until it presents a password or a token; null if it is. */
+export function linkRefusal(
+  { access }: MasterOptions,
+  membership: Membership | null,
+  { certificate, local }: Link,
+): string | null {
+  if (certificate !== undefined) return membership?.refusalOf(certificate) ?? null;
+  return access?.isClosed === true && local?.isOperator !== true ? strangerText(local) : null;
+}
+
+export function routeAccess(
+  { access, tls }: MasterOptions,
+  membership: Membership | null,
+  tokens: DriverTokens,
+): AccessOptions {
+  return {
+    ...access,
+    authenticators: [...(access?.authenticators ?? []), tokens.authenticator],
+    certificateRefusal: membership?.refusalOf,
+    isRevoked: (id) => tls?.revoked?.has(id) === true,
+  };
+}
+
+/** The authority that the clients in tasks must trust; null if they connect in clear text. */
+export function authorityOfTasks({ authority, host }: Pick<MasterOptions, 'authority' | 'host'>): Authority | null {
+  return authority === undefined || isLoopback(host) ? null : authority;
+}

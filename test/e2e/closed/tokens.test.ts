@@ -1,0 +1,177 @@
+/** The life of a cluster that machines and people join with tokens, from the commands in docs/operate/deploy.md. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { NO_NETWORK } from '../../faults/network.js';
+import { endOf, PROGRAM, waitFor } from '../ground.js';
+import { blocksOf } from '../page.js';
+import { type Daemon, type Machine, type Machines, MASTER, openMachines, TOKEN } from './machines.js';
+
+const LINES = blocksOf('operate/deploy.md', 'Example: three machines and a laptop')[0]!.trim().split('\n');
+const [startMaster = '', startSecond = '', startThird = '', invite = '', joinCluster = ''] = LINES;
+
+const withToken = (line: string, text: string): string => line.replace('TOKEN', TOKEN.exec(text)![0]);
+const withoutToken = (line: string): string => line.replace('--token TOKEN', '');
+
+describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
+  let all: Machines;
+  let first: Machine, second: Machine, third: Machine, laptop: Machine;
+  let master: Daemon, agent: Daemon, otherAgent: Daemon;
+  let firstToken: string;
+
+  const workDir = (): string => join(first.directory, 'mete', readdirSync(join(first.directory, 'mete'))[0]!);
+  const agentOn = async (ip: string): Promise<string> => {
+    const { slaves } = JSON.parse(first.curl(`http://${MASTER}/slaves`)) as { slaves: { id: string; pid: string }[] };
+    return slaves.find(({ pid }) => pid.includes(ip))!.id;
+  };
+  const logs = (daemon: Daemon, wanted: RegExp) =>
+    waitFor(
+      String(wanted),
+      () => wanted.test(daemon.output.stderr),
+      () => daemon.output,
+    );
+
+  before(async () => {
+    all = await openMachines(4);
+    [first, second, third, laptop] = all.machines as [Machine, Machine, Machine, Machine];
+  });
+  after(() => all.close());
+
+  test('[B95] five commands close a master, two agents and a laptop', async () => {
+    assert.equal(LINES.length, 5);
+    master = await first.serve(startMaster);
+    await waitFor(
+      'the token',
+      () => TOKEN.test(master.output.stdout),
+      () => master.output,
+    );
+    firstToken = master.output.stdout;
+    assert.match(firstToken, /^mete agent --master 10\.77\.0\.1:5050 --token METE1\.\S+$/m);
+    agent = await second.serve(withToken(startSecond, firstToken));
+    otherAgent = await third.serve(withToken(startThird, firstToken));
+
+    assert.match((await laptop.run(`mete agents --master ${MASTER}`)).stderr, /closed.*mete invite/);
+    const invitation = await first.succeed(invite);
+    await laptop.succeed(withToken(joinCluster, invitation));
+    await laptop.until('mete agents', /active[^]*\n.*active/);
+
+    assert.match((await third.run(withToken(joinCluster, invitation))).stderr, /was used/);
+    assert.match((await third.run(withToken(joinCluster, firstToken))).stderr, /is for mete agent --token/);
+    assert.doesNotMatch(readFileSync(`/proc/${agent.pid}/cmdline`, 'utf8'), TOKEN);
+    assert.doesNotMatch(master.output.stderr + agent.output.stderr, TOKEN);
+    assert.equal(statSync(join(workDir(), 'authority.pem')).mode & 0o777, 0o600);
+  });
+
+  test('the operator and the user run commands, modules and Slurm jobs on other machines', async () => {
+    assert.equal(await first.succeed('mete run -- id -u'), '0\n');
+    assert.notEqual(await laptop.succeed('mete run -- id -u'), '0\n');
+
+    const input = join(all.ground.directory, 'words.txt');
+    writeFileSync(input, 'a b a\n');
+    for (const [name, machine] of [
+      ['own', first],
+      ['of-ann', laptop],
+    ] as const) {
+      assert.match(await machine.succeed(`mete run wordcount --input ${input}`), /^a\t2$/m);
+      await machine.succeed(`mete run -d --name ${name} pi --points 1000`);
+      await machine.succeed(`mete wait ${name}`);
+      assert.match(await machine.succeed(`mete logs ${name}`), /π ≈/);
+    }
+
+    const script = `${process.execPath} ${PROGRAM} slurm squeue -h -o %j | grep -x inner`;
+    await first.succeed('mete slurm sbatch --wait -J inner -o /dev/null --wrap', script);
+  });
+
+  test('a link signs a browser in, which reads a sandbox through the master', async () => {
+    await laptop.succeed('mete run --name page --restart always -- sh -c', 'echo r-4711; sleep 1000');
+    await laptop.until('mete logs page', /r-4711/);
+    const jar = join(laptop.directory, 'cookies');
+    const link = (await laptop.succeed('mete ui')).trim();
+    const get = (path: string): string =>
+      laptop.curl('-k', '-b', jar, '-H', 'x-mete-ui: 1', `https://${MASTER}${path}`);
+    assert.match(get('/tasks'), /^401/);
+
+    laptop.curl('-k', '-c', jar, link);
+    assert.match(laptop.curl('-k', link), /was used/);
+    const { tasks } = JSON.parse(get('/tasks/active')) as { tasks: Record<string, string>[] };
+    const { id, slave_id: agentId, framework_id: frameworkId } = tasks[0]!;
+    assert.equal(JSON.parse(get(`/session/agents/${agentId}`)).relay, true);
+    const path = `/frameworks/${frameworkId}/executors/${id}/runs/latest/stdout`;
+    assert.equal(get(`/agents/${agentId}/files/download?path=${path}`), 'r-4711\n');
+    assert.match(get(`/agents/${agentId}/files/download?path=/slave/log`), /^403/);
+  });
+
+  test('a revoked machine stays out, also with its token and a new key', async () => {
+    await laptop.succeed('mete delete page');
+    const members = JSON.parse(await first.succeed('mete members --json')) as { name: string }[];
+    const name = /"name":"(agent-\w+)"/.exec(otherAgent.output.stderr)![1]!;
+    assert.ok(members.some((member) => member.name === name));
+    assert.match((await laptop.run(`mete revoke ${name}`)).stderr, /Only operators/);
+    await first.succeed(`mete revoke ${name}`);
+    await logs(otherAgent, /is revoked/);
+    await otherAgent.stop();
+
+    rmSync(third.directory, { recursive: true });
+    const again = await endOf(await third.serve(withToken(startThird, firstToken)), 'the agent');
+    assert.match(again.stderr, /the token has expired, was used, or was revoked/);
+    assert.equal(again.code, 1);
+    assert.match((await third.run(withoutToken(startThird))).stderr, /has not joined its cluster/);
+  });
+
+  test('a machine that is marked gone needs a newer token', async () => {
+    // The revoked agent has its address until it is unreachable.
+    const start = startThird.replace('--token', '--port 5052 --token');
+    const token = await first.succeed('mete invite --agent');
+    otherAgent = await third.serve(withToken(start, token));
+    await logs(otherAgent, /"registered"/);
+    const id = /"agentId":"([^"]+)"/.exec(otherAgent.output.stderr)![1];
+    const call = JSON.stringify({ type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value: id } } });
+    assert.equal(first.curl('-H', 'content-type: application/json', '-d', call, `http://${MASTER}/api/v1`), '');
+    await endOf(otherAgent, 'the gone agent');
+
+    otherAgent = await third.serve(withToken(start, token));
+    await logs(otherAgent, /was removed from the cluster/);
+    await otherAgent.stop();
+    otherAgent = await third.serve(withToken(start, await first.succeed('mete invite --agent')));
+    await logs(otherAgent, /"registered"/);
+    otherAgent.child.kill('SIGUSR1');
+    await endOf(otherAgent, 'the agent');
+  });
+
+  test('restarts, a restore and a lost authority end no task', async () => {
+    await first.succeed('mete run --name db --restart always -- sh -c', 'echo $$; exec sleep 1000');
+    const pid = (await first.until('mete logs db', /\d/)).trim();
+    const id = await agentOn('10.77.0.2');
+    const isBack = async (): Promise<void> => {
+      await first.until('mete agents', new RegExp(`${id}\\t.*\\tactive`));
+      assert.equal((await first.until('mete logs db', /\d/)).trim(), pid);
+      process.kill(Number(pid), 0);
+    };
+
+    await agent.stop();
+    agent = await second.serve(withoutToken(startSecond));
+    await logs(agent, /registered"/);
+    await isBack();
+
+    const backup = join(all.ground.directory, 'backup.json');
+    const directory = workDir();
+    await first.succeed(`mete registry backup ${backup}`);
+    assert.equal(statSync(backup).mode & 0o777, 0o600);
+    await master.stop();
+    rmSync(directory, { recursive: true });
+    await first.succeed(`mete registry restore ${backup}`);
+    master = await first.serve(startMaster);
+    await isBack();
+    await laptop.succeed('mete jobs');
+    assert.doesNotMatch(master.output.stdout, TOKEN);
+
+    await master.stop();
+    rmSync(join(directory, 'authority.pem'));
+    master = await first.serve(startMaster);
+    await agent.stop();
+    agent = await second.serve(withToken(startSecond, await first.succeed('mete invite --agent')));
+    await isBack();
+    assert.notEqual((await laptop.run('mete jobs')).code, 0);
+  });
+});
