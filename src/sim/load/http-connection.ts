@@ -7,6 +7,7 @@ import { request as requestWithTls } from 'node:https';
 import { startTimer } from '../../base/long-timer.js';
 import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { createRecordReader } from '../../platform/http/record-io.js';
+import { ownerKeyFor } from '../../platform/system/socket-owners.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { callToProtobuf, eventFromProtobuf } from '../../protocol/protobuf/calls.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
@@ -158,8 +159,9 @@ function parseAddress(master: string): Address {
   return { host, port: Number(port) };
 }
 
-function headersOf({ type }: Encoding, { credential }: WorkerContext): Record<string, string> {
-  const authorization = credential === null ? {} : { authorization: basicAuthorization(credential) };
+function headersOf({ type }: Encoding, { credential, master }: WorkerContext): Record<string, string> {
+  const authorization =
+    credential === null ? ownerKeyFor(`http://${master()}`) : { authorization: basicAuthorization(credential) };
   return { 'content-type': type, accept: type, ...authorization };
 }
 

@@ -150,9 +150,11 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     };
 
     await agent.stop();
-    agent = await second.serve(withoutToken(startSecond));
+    agent = await second.serve(withoutToken(startSecond).replace('--ip', '--allowed-hosts db.example.org --ip'));
     await logs(agent, /registered"/);
     await isBack();
+    const certificate = () => second.curl('-k', '-w', '%{certs}', 'https://10.77.0.2:5051/health');
+    await waitFor('a renewed certificate', () => certificate().includes('DNS:db.example.org'), certificate);
 
     const backup = join(all.ground.directory, 'backup.json');
     const directory = workDir();
