@@ -40,7 +40,7 @@ export class DriverTokens {
     realms: OF_CLIENTS,
     authenticate: ({ headers: { authorization = '' } }) => {
       const token = /^Bearer (\S+)$/.exec(authorization)?.[1];
-      const found = token === undefined ? null : this.read(token);
+      const found = token !== undefined && this.isSigned(token) ? this.read(token) : null;
       if (found === null || 'fault' in found) return { challenge: '', ...(found && { reason: found.fault }) };
 
       const { principal = null, credential } = this.jobOf(found.claims['tid'] as TaskId)!.stored;
