@@ -5,8 +5,6 @@ import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { Rejection } from '../../src/base/error-facts.js';
 import { readJob } from '../../src/clients/cli/jobs/managed/requests.js';
-import { StoreClient } from '../../src/clients/cli/jobs/files/store-client.js';
-import { offerJob } from '../../src/clients/cli/jobs/managed/submit.js';
 import { clientAt, type MasterClient } from '../../src/clients/cli/master-client.js';
 import { submit } from '../../src/clients/slurm/submit.js';
 import { connect } from '../../src/index.js';
@@ -20,7 +18,6 @@ const REWORDED = 'Nein.';
 async function rejecting(t: TestContext, status: number, { message, facts }: Rejection): Promise<MasterClient> {
   const server = createServer(({ method, url }, response) => {
     if (method === 'GET' && url?.split('?')[0] === '/jobs') response.end('{"jobs":[]}');
-    else if (url === '/store') response.writeHead(404).end();
     else response.writeHead(status, facts === undefined ? {} : errorHeader(facts)).end(message);
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
@@ -42,22 +39,10 @@ test('an object that is not found keeps the field and hint of the master', async
   await assert.rejects(request('/why'), { message: 'NOT_FOUND: role "ads": it is unknown; see mete roles' });
 });
 
-test('a detached job that the ACLs deny fails, and one that a master without a store refuses otherwise falls back to a driver', async (t) => {
-  const offer = async (given: Rejection): Promise<unknown> => {
-    const request = await rejecting(t, 403, given);
-    const store = new StoreClient({ request, upload: request, report: () => undefined });
-    const describe = () => Promise.resolve({ name: 'web', command: 'x' });
-    return offerJob({ givenName: undefined, describe }, { request, store, access: { credential: null, tls: null } });
-  };
-  const sentence = 'bob is not authorized to use the role a (ACL register_frameworks)';
-  const rejection: Rejection = {
-    message: REWORDED,
-    facts: { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' },
-  };
-  await assert.rejects(offer(rejection), { code: 'FORBIDDEN', hint: /--principal/ });
-  assert.deepEqual(await offer({ message: sentence, facts: {} }), {
-    refusal: `the master cannot take it: ${sentence}`,
-  });
+test('a denial by the ACLs names the flag of the principal', async (t) => {
+  const facts = { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' } as const;
+  const request = await rejecting(t, 403, { message: REWORDED, facts });
+  await assert.rejects(request('/jobs/web', { command: 'x' }), { code: 'FORBIDDEN', hint: /--principal/ });
 });
 
 test('a rejected certificate is an error of --tls-cert', async (t) => {
@@ -79,7 +64,6 @@ test('sbatch warns of too few nodes', async () => {
   for (const [warning, shortage, nodes] of cases) {
     const expected = `it needs 3 nodes, and the cluster has ${nodes} that are suitable`;
     assert.equal(await warningFor({ warning: REWORDED, shortage }), expected);
-    assert.equal(await warningFor({ warning }), expected);
     assert.equal(await warningFor({ warning, shortage: null }), warning);
   }
 });

@@ -12,7 +12,11 @@ import { offerMessage } from '../builders.js';
 
 const RESOURCES: OfferMessage['resources'] = [{ name: 'cpus', type: 'SCALAR', scalar: 1 }];
 
-const TAKEN_OVER: Message = { type: 'ERROR', message: 'Framework failed over' };
+const TAKEN_OVER: Message = {
+  type: 'ERROR',
+  message: 'Framework failed over',
+  facts: { kind: 'FRAMEWORK_FAILED_OVER' },
+};
 
 function offer(id: string): OfferMessage {
   return offerMessage(id, { resources: RESOURCES });
