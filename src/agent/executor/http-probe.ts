@@ -2,9 +2,9 @@
  * HTTP health checks like Mesos' `curl -s -S -L -k -g`: they follow redirects, do not verify certificates, and tolerate
  * malformed responses. Facts: `httpCheckCommand` of Mesos' checker.
  */
-import { type IncomingMessage, request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { ON_BEHALF } from '../../base/local-peer.js';
+import { requestResponse } from '../../platform/tls/http-request.js';
 
 /** The limit of curl. */
 const MAX_REDIRECTS = 50;
@@ -27,7 +27,7 @@ export async function requestStatus(address: string, final: readonly number[], s
   throw new Error(`more than ${MAX_REDIRECTS} redirects`);
 }
 
-function request(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
+async function request(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   const options = {
     signal,
     agent: false,
@@ -36,12 +36,5 @@ function request(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
     insecureHTTPParser: true,
     maxHeaderSize: MAX_HEADER_BYTES,
   } as const;
-  return new Promise((resolve, reject) => {
-    const sent = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options, (response) => {
-      resolve(response);
-      response.destroy();
-    });
-    sent.on('error', reject);
-    sent.end();
-  });
+  return (await requestResponse(url, options)).destroy();
 }

@@ -1,13 +1,11 @@
-/**
- * HTTP requests with the certificates of a cluster, which Node's `fetch` cannot use. Loading Node's `fetch` also takes
- * longer than most commands run.
- */
-import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+/** HTTP requests to masters and agents, with the certificates of their cluster. */
+import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { commandsCheckListener, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
+import { requestResponse } from './http-request.js';
 import { explainTls } from './tls-errors.js';
 import { clientOptions, type TlsIdentity } from './tls.js';
 
@@ -77,17 +75,19 @@ export async function sendRequest(
     ...(server === null ? {} : ownerKeyFor(url)),
     ...options.headers,
   };
-  const send = tls === null ? request : (await import('node:https')).request;
   const settings = { ...(tls === null ? {} : clientOptions(tls, server)), method, headers, signal, agent: pool };
-  return new Promise((resolve, reject) => {
-    const call = send(url, settings, (message) => resolve(responseOf(message, signal)));
-    // A master that takes passwords often runs under an account of its own.
-    const trustsSocket = tls === null && server === 'master' && !('authorization' in headers);
+  // A master that takes passwords often runs under an account of its own.
+  const trustsSocket = tls === null && server === 'master' && !('authorization' in headers);
+  const onRequest = (call: ClientRequest): void => {
     if (trustsSocket && (options.checksListener ?? commandsCheckListener())) refuseForeignListener(call);
-    call.on('error', (error: NodeJS.ErrnoException) => {
-      const explained = tls === null ? null : explainTls(error, 'server');
-      reject(explained === null ? error : new Error(`${explained.reason}; ${explained.hint}`, { cause: error }));
-    });
-    call.end(content);
-  });
+  };
+
+  try {
+    // Node rejects a URL of another protocol, so a client with an identity never sends clear text.
+    const protocol = tls === null ? 'http:' : 'https:';
+    return responseOf(await requestResponse(url, { ...settings, protocol, body: content, onRequest }), signal);
+  } catch (error) {
+    const explained = tls === null ? null : explainTls(error as Error, 'server');
+    throw explained === null ? error : new Error(`${explained.reason}; ${explained.hint}`, { cause: error });
+  }
 }

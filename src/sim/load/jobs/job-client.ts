@@ -1,11 +1,12 @@
 /** Requests to the master's HTTP API of jobs, over a pool of persistent connections. */
-import { Agent, type IncomingMessage, request } from 'node:http';
-import { Agent as TlsAgent, request as requestWithTls } from 'node:https';
+import { Agent, type IncomingMessage } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createBackoff } from '../../../base/backoff.js';
 import { sleep } from '../../../base/wait.js';
 import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import { ownerKeyFor } from '../../../platform/system/socket-owners.js';
+import { requestResponse } from '../../../platform/tls/http-request.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { countReceived, countSent, type WorkerContext } from '../worker-context.js';
 
@@ -47,17 +48,8 @@ export function createJobClient(context: WorkerContext, userSecret: string | nul
       ...(body === undefined ? {} : { 'content-type': 'application/json', 'content-length': body.length }),
     };
     const options = { method: body === undefined ? 'GET' : 'POST', headers, agent };
-    return new Promise((resolve, reject) => {
-      const call =
-        tls === null
-          ? request(`http://${context.master()}${path}`, options, resolve)
-          : requestWithTls(
-              `https://${context.master()}${path}`,
-              { ...options, ...clientOptions(tls, 'master') },
-              resolve,
-            );
-      call.on('error', reject).end(body);
-    });
+    const url = `${tls === null ? 'http' : 'https'}://${context.master()}${path}`;
+    return requestResponse(url, { ...options, ...(tls === null ? {} : clientOptions(tls, 'master')), body });
   };
 
   const send = async (path: string, body?: unknown, user = 'u0'): Promise<string> => {
