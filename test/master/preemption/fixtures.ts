@@ -94,10 +94,10 @@ export class Cluster {
     return agent;
   }
 
-  tenant(name: string, role = 'ads', statesDemand = true): Tenant {
+  tenant(name: string, role = 'ads', statesDemand = true, more: object = {}): Tenant {
     const capabilities = CAPABILITIES.map((type) => ({ type }));
     const demand = statesDemand ? { demand: { [role]: [] } } : {};
-    const peer = this.world.framework({ name, roles: [role], capabilities }, demand);
+    const peer = this.world.framework({ name, roles: [role], capabilities, ...more }, demand);
     const tenant = new Tenant(this, peer, role);
     this.tenants.set(peer.id, tenant);
     return tenant;

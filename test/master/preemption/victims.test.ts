@@ -1,6 +1,7 @@
 /** Which tasks are preempted, and for whom. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { commandFramework } from '../../../src/protocol/messages/command-framework.js';
 import { resources, task } from '../harness.js';
 import { Cluster, labels, NOTICE_MS, UNTIL_NOTICE_MS } from './fixtures.js';
 
@@ -302,7 +303,7 @@ test('a gang that was launched in part preempts only for the rest', () => {
 test('the status names the request, and a name may preempt the same work again', () => {
   const cluster = new Cluster();
   const agent = cluster.agent('cpus:2');
-  const [batch, jobs] = [cluster.tenant('batch'), cluster.tenant('mete execute own')];
+  const [batch, jobs] = [cluster.tenant('batch'), cluster.tenant('jobs', 'ads', true, commandFramework('own'))];
   const claimants = ['daily report', 'daily report', 'backup', undefined].map((name, run) => {
     batch.run(`run-${run}`, agent, { cpus: 2 }, { name: 'work' });
     cluster.world.advance(2 * MINUTE);
