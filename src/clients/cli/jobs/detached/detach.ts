@@ -6,7 +6,7 @@ import { defined } from '../../../../base/defined.js';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
-import { ownUser } from '../../../../base/own-user.js';
+import { frameworkUser } from '../../../../base/own-user.js';
 import { configTexts, flagOf, type Settings } from '../../../../daemon/settings/config.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { DEFAULT_RESOURCES } from '../../../../framework/task/core/template.js';
@@ -90,14 +90,22 @@ export function settingFlags({ settings, config }: Pick<DetachedJob, 'settings' 
 }
 
 /** The command line for the driver. */
-function argumentsOf(job: DetachedJob, user: string, masters: string): string[] {
-  return [job.command, `--master=${masters}`, `--user=${user}`, ...settingFlags(job), ...job.args];
+function argumentsOf(job: DetachedJob, masters: string): string[] {
+  // The master may replace a login, and the driver then runs as the user that its tasks need.
+  const { user, userIsLogin = false } = frameworkUser(job.config.user);
+  return [
+    job.command,
+    `--master=${masters}`,
+    ...(userIsLogin ? [] : [`--user=${user}`]),
+    ...settingFlags(job),
+    ...job.args,
+  ];
 }
 
-function frameworkInfoOf(job: DetachedJob, user: string, principal: string | undefined): FrameworkInfo {
+function frameworkInfoOf(job: DetachedJob, principal: string | undefined): FrameworkInfo {
   const { name, labels, config } = job;
   return {
-    user,
+    ...frameworkUser(job.config.user),
     name,
     roles: [config.role],
     // The driver and its tasks survive a restart of their agent.
@@ -115,7 +123,6 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
   const hasDefaultMem = resources.get('mem') === 0;
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
   const credential = credentialOfClient(config, (text) => context.err(`mete: ${text}`));
-  const user = config.user ?? ownUser();
   const tls = tlsOfClient(config, context.environment, (text) => context.err(`mete: ${text}`));
   let args: readonly string[] = [];
   const server = await servePackage({
@@ -138,7 +145,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
         transport: config.transport,
         ...(tls === null ? {} : { tls }),
         ...(credential === null ? {} : { credential }),
-        frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
+        frameworkInfo: frameworkInfoOf(job, config.principal ?? credential?.principal),
         name: `driver of ${name}`,
         template: {
           ...defined({ role: config.role, priority: config.priority, preemptible: config.preemptible }),
@@ -148,7 +155,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
           hasDefaultMem,
         },
         connectTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
-        onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
+        onMaster: (leader) => (args = argumentsOf(job, mastersFor(masters, leader))),
         onLog: log.log,
         onWaiting: explainsWaiting(masters, credential, tls, context.err),
         signal: cancel.signal,
