@@ -79,11 +79,11 @@ export async function startFaultCluster(): Promise<FaultCluster> {
   const masterArgs = [
     ...['master', '--zk', url, '--zk-session-timeout', '1secs', '--registry', 'zookeeper', '--quorum', '2'],
     ...['--agent-ping-timeout', '1secs', '--max-agent-ping-timeouts', '2', '--agent-reregister-timeout', '20secs'],
-    ...['--heartbeat-interval', '1secs', '--max-completed-tasks-per-framework', '100000'],
+    ...['--heartbeat-interval', '1secs', '--max-completed-tasks-per-framework', '100000', '--insecure'],
   ];
   const agentArgs = [
     ...['agent', '--master', url, '--resources', RESOURCES, '--registration-backoff-factor', '50ms'],
-    ...['--status-update-retry-min', '300ms'],
+    ...['--status-update-retry-min', '300ms', '--insecure'],
   ];
   const service = (name: string, args: readonly string[], port: number): Service =>
     createService({ ground, host: network.host(name), name, args, port, workDir: join(ground.directory, name) });

@@ -56,6 +56,9 @@ const WITH_BOOT_ID = [
 
 const COMMON_FLAGS = ['--authenticate-http-readonly', '--authenticate-http-readwrite'];
 
+/** The team has passwords and ACLs, but no TLS. The last release would refuse this setting as a flag. */
+const CLEAR_TEXT = { METE_INSECURE: 'true' };
+
 const MASTER_FLAGS = [
   '--authenticate-agents',
   '--authenticate-frameworks',
@@ -225,7 +228,7 @@ export class Cluster {
 
     const log = openSync(join(this.options.logs, `${command}-${host}.log`), 'a');
     const args = [program, command, `--ip=${host}`, `--hostname=${hostname}`, ...COMMON_FLAGS, ...flags];
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const variables = Object.entries({ ...CLEAR_TEXT, ...env }).map(([name, value]) => `${name}=${value}`);
     const [first, ...rest] = [...network.enter(host), ...WITH_BOOT_ID, `${directory}.boot`, 'env', ...variables];
     const child = spawn(first, [...rest, process.execPath, ...args], { stdio: ['ignore', log, log] });
     closeSync(log);
