@@ -1,6 +1,8 @@
 /** Tasks that share their description take a fast path, with the same result as tasks that have copies of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OLDEST_VERSION } from '../../src/protocol/schema/schema.js';
+import { PROTOCOL_VERSION } from '../../src/protocol/versions.js';
 import fc from '../property.js';
 import { shareEqualTasks } from '../../src/framework/driver/core/equal-tasks.js';
 import { decodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
@@ -108,7 +110,7 @@ test('a frame has the description of equal tasks once, and every version reads t
   const shared = { ...given, operations: operations.map(shareEqualTasks) };
   assert.notEqual(taskInfos[0]!.command, taskInfos[1]!.command, 'the given tasks are not changed');
   assert.ok(encodeFrames([shared])[0]!.length < 1500);
-  for (const protocolVersion of [1, 2, 3]) {
+  for (const protocolVersion of [OLDEST_VERSION, PROTOCOL_VERSION]) {
     assert.deepEqual(encodeFrames([shared], { protocolVersion }).flatMap(decodeFrame), [given]);
   }
 });
