@@ -1,5 +1,6 @@
 /** Tasks in containers of a real Docker Engine: output, limits, signals, checks, restarts of the agent. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -21,7 +22,9 @@ import type { ExecutorInfo, TaskInfo } from '../../../src/protocol/messages/task
 import type { AgentJson } from '../../../src/protocol/master-responses.js';
 import { EXECUTOR, startCluster, type TestCluster, type TestScheduler } from '../../agent/shell/cluster.js';
 import { until } from '../../wait.js';
+import { type MadeImage, makeImage, temporaryFolder } from '../images/fixtures.js';
 import { startRegistry } from '../images/mock-registry.js';
+import { busyboxLayer } from '../oci/busybox.js';
 import { type DockerDaemon, IMAGE, missing, startDocker } from './docker-daemon.js';
 
 const skip = missing;
@@ -169,6 +172,30 @@ test('[C72] commands of health checks run in the container', { skip }, async () 
   scheduler.send({ type: 'KILL', taskId: 'checked' as TaskId });
   await scheduler.ended('checked');
   assert.match(sandboxFile('checked', 'checks'), /yes/);
+});
+
+test('[C72] latest is pulled before each start, unless its registry fails', { skip }, async (t) => {
+  const layer = execFileSync('tar', ['-c', '-C', busyboxLayer(temporaryFolder(t)), '.'], { maxBuffer: 2 ** 26 });
+  const imageOf = (version: string): MadeImage => makeImage([layer], { Env: [`VERSION=${version}`] });
+  const images = { 'app:latest': imageOf('one') };
+  const registry = await startRegistry(t, images);
+  registry.intercept = ({ url = '' }, response) => {
+    if (url.includes('/manifests/')) response.setHeader('content-type', 'application/vnd.oci.image.manifest.v1+json');
+    return url === '/v2/' && Boolean(response.end());
+  };
+  const run = async (taskId: string): Promise<string> => {
+    const container: ContainerInfo = { type: 'DOCKER', docker: { image: `${registry.host}/app` } };
+    await scheduler.launch([task(taskId, { value: 'echo $VERSION' }, { container })]);
+    const { state, message } = await scheduler.ended(taskId);
+    assert.equal(state, 'TASK_FINISHED', message);
+    return sandboxFile(taskId, 'stdout') + sandboxFile(taskId, 'stderr');
+  };
+
+  assert.equal(await run('pulled'), 'one\n');
+  images['app:latest'] = imageOf('two');
+  assert.equal(await run('moved'), 'two\n');
+  registry.intercept = (_request, response) => Boolean(response.writeHead(503).end());
+  assert.match(await run('cached'), /^two\nmete: using the cached image /);
 });
 
 test('[C72] an image that cannot be pulled fails the task with the message of the engine', { skip }, async (t) => {

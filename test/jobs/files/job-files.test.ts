@@ -315,7 +315,7 @@ test('apply names an extract that has nothing to unpack', async (t) => {
 
 test('forcePullImage is unsupported where an agent would keep an old image', () => {
   const remarks = (image: string): string[] =>
-    remarksOn({ id: 'a', container: { docker: { image, forcePullImage: true } } });
+    remarksOn({ id: 'a', cmd: 'x', container: { docker: { image, forcePullImage: true } } });
   for (const image of ['app', 'host:5000/app', 'app:latest', `app:1@sha256:${'0'.repeat(64)}`]) {
     assert.deepEqual(remarks(image), [], image);
   }
