@@ -40,6 +40,11 @@ export interface MasterConfig {
    */
   readonly agentConditions?: boolean;
   /**
+   * Whether a late launch waits for other tasks to end, and tasks outlast a brief disconnect of their agent. Default:
+   * true. Set it to false to replay an event journal that was recorded before 0.8.0.
+   */
+  readonly toleratesPauses?: boolean;
+  /**
    * The budget: the maximum number of unsolicited offers per second, for all frameworks together. 0 means no limit. The
    * default grows with the number of clients (flow/budget.ts). Ignored if `allocator.firstOffers` is unlimited, which
    * turns pacing off.
@@ -130,6 +135,7 @@ export const MASTER_DEFAULTS = {
   adaptiveOffers: true,
   optimisticOffers: true,
   agentConditions: true,
+  toleratesPauses: true,
   agentPingTimeoutMs: PING_TIMEOUT_MS,
   maxAgentPingTimeouts: MAX_PING_TIMEOUTS,
   agentReregisterTimeoutMs: 10 * MINUTE,

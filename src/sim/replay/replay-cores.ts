@@ -27,6 +27,9 @@ const OFFERS_SINCE_VERSION = 10;
 /** The same for today's use of silent agents, and of those with a nearly full disk. */
 const CONDITIONS_SINCE_VERSION = 9;
 
+/** The same for the waits for late launches and for disconnected agents. */
+const PAUSES_SINCE_VERSION = 11;
+
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {
   const taskOf = ({ id, agentId, state: taskState, resources }: Task): unknown[] => {
@@ -90,6 +93,7 @@ function masterOf({ config, version }: JournalHeader, engine: ReplayEngine): Mas
     adaptiveOffers,
     optimisticOffers: version >= OPTIMISTIC_SINCE_VERSION,
     agentConditions: version >= CONDITIONS_SINCE_VERSION,
+    toleratesPauses: version >= PAUSES_SINCE_VERSION,
     ...recorded,
     allocator: { ...recorded.allocator, ...order, ...sortersFor(recorded, engine), engine },
   });

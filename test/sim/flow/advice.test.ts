@@ -24,8 +24,11 @@ function outcomeOf(members: Member[], flow?: Flow) {
   return { waitMs: launches.at(-1) - members[0].work[0].atMs, lostTasks };
 }
 
-test("a framework that pauses for 20 s loses tasks by default, but none with Mesos' flow and a timeout", () => {
-  const members = [member('keeping', [[100, 12, 5000]], { pause: { fromMs: 0, untilMs: 20_000 } }), BUSY];
+test("a framework that pauses for 20 s loses tasks only beside long ones, and none with Mesos' flow and a timeout", () => {
+  const paused = member('keeping', [[100, 12, 5000]], { pause: { fromMs: 0, untilMs: 20_000 } });
+  assert.equal(outcomeOf([paused, BUSY]).lostTasks, 0);
+
+  const members = [paused, member('ideal', [[1000, 12, 60_000]])];
   assert.ok(outcomeOf(members).lostTasks > 0);
   assert.equal(outcomeOf(members, WITH_TIMEOUT).lostTasks, 0);
 });

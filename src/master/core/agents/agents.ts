@@ -242,7 +242,9 @@ export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect
 export function disconnectAgent(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   dropLink(state, agent, effects);
   deactivateAgent(state, agent, effects);
-  effects.push({ type: 'SetTimer', timer: reconnectTimer(agent), atMs: state.nowMs + RECONNECT_MS });
+  if (state.settings.toleratesPauses) {
+    effects.push({ type: 'SetTimer', timer: reconnectTimer(agent), atMs: state.nowMs + RECONNECT_MS });
+  } else reconnectTimedOut(state, agent.id, effects);
   const atMs = state.nowMs + state.settings.agentReregisterTimeoutMs;
   effects.push({ type: 'SetTimer', timer: reregisterTimer(agent), atMs });
   info(effects, 'agent disconnected', { agent: agent.id });

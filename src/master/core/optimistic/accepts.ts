@@ -121,7 +121,7 @@ function performOrWait(
   }
 
   // A call that has waited for tasks gives way to a plan that has come meanwhile: it gets nothing more of the agent.
-  const mayAwaitTasks = !isSpokenFor(state, agent);
+  const mayAwaitTasks = state.settings.toleratesPauses && !isSpokenFor(state, agent);
   const now = freeNow(state, offer);
   const givesWay = accept.awaitsTasks && !mayAwaitTasks;
   const free = givesWay ? { ...now, onAgent: intersection(now.onAgent, held) } : now;
