@@ -229,6 +229,8 @@ export interface AgentConflictJson {
   readonly hostname: string;
   readonly ip: string;
   readonly port: number;
+  /** The id of the cluster of its tasks and volumes, if that is not this one. */
+  readonly other_cluster?: string;
 }
 
 /** The description may be absent if a former leader marked the agent. */

@@ -48,7 +48,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Two machines claim the same agent; mete agents names them.'
+          summary: 'An agent is a copy, or belongs to another cluster; mete agents names it.'
       - alert: MeteAgentMissing
         expr: mete_agents{state!="connected"} > 0
         for: 5m

@@ -2,7 +2,7 @@
  * The records of the agent's checkpoint and their keys. Keys follow the paths of Mesos' meta directory without
  * redundant parts: a container id is unique, so the key of a run needs no framework id.
  *
- *     agent.info, lineage                                 resources.info, resources.target, drain_config, boot_id
+ *     agent.info, lineage, cluster                        resources.info, resources.target, drain_config, boot_id
  *     resources.changes/N                                 (changes since resources.info was written)
  *     frameworks/F/framework.info
  *     operations/U
@@ -25,6 +25,7 @@ export const KEYS = {
   boot: 'boot_id',
   agent: 'agent.info',
   lineage: 'lineage',
+  cluster: 'cluster',
   resources: 'resources.info',
   resourcesTarget: 'resources.target',
   resourceChanges: 'resources.changes/',

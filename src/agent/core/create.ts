@@ -33,7 +33,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     identity: {
       lineage: { serial: 0, tokens: [], isCopy: false },
       isAccepted: true,
-      countedMs: 0,
+      clusterId: '',
       isRenamed: false,
       conflict: null,
     },

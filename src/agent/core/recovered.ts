@@ -48,6 +48,7 @@ export interface RecoveredAgent {
   readonly bootId: string | null;
   /** Absent in work directories of versions before 0.4.0. */
   readonly tokens?: CheckpointOf<'LINEAGE'>;
+  readonly clusterId?: string;
   readonly resources: readonly Resource[];
   /** Changes of `resources`, oldest first. */
   readonly resourceChanges: readonly CheckpointOf<'RESOURCES_CHANGE'>[];
@@ -96,11 +97,13 @@ export function recoverAgent(entries: Iterable<CheckpointEntry>, unreadable: rea
   const agent = only(draft, KEYS.agent, 'AGENT');
   const resources = only(draft, KEYS.resourcesTarget, 'RESOURCES') ?? only(draft, KEYS.resources, 'RESOURCES');
   const tokens = only(draft, KEYS.lineage, 'LINEAGE');
+  const cluster = only(draft, KEYS.cluster, 'CLUSTER');
   return {
     agentInfo: agent?.agentInfo ?? null,
     endpoint: agent?.endpoint ?? null,
     bootId: only(draft, KEYS.boot, 'BOOT')?.bootId ?? null,
     ...(tokens === null ? {} : { tokens }),
+    ...(cluster === null ? {} : { clusterId: cluster.clusterId }),
     resources: resources?.resources ?? [],
     resourceChanges: changesOf(draft),
     drainConfig: only(draft, KEYS.drain, 'DRAIN')?.config ?? null,

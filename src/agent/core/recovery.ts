@@ -12,6 +12,7 @@ import { drain } from './drain.js';
 import { durationText } from './durations.js';
 import type { Effects } from './events.js';
 import { ensureFramework } from './frameworks.js';
+import { restoreIdentity } from './identity.js';
 import { addExecutor, setPid } from './launch.js';
 import { addOperation } from './operation-statuses.js';
 import { applyCheckpointed } from './resource-operations.js';
@@ -36,10 +37,7 @@ export function restoreRun(state: AgentState, recovered: RecoveredAgent): void {
   state.checkpointedResources = checkpointed;
   // After a corrupted change, later ones may be left: the next change writes the whole list.
   state.resourceChanges = recovered.errors.length === 0 ? recovered.resourceChanges.length : Infinity;
-  if (recovered.tokens !== undefined) {
-    state.identity.lineage = recovered.tokens.lineage;
-    state.identity.isAccepted = recovered.tokens.isAccepted;
-  }
+  restoreIdentity(state, recovered);
   if (state.info.id === undefined || state.info.id !== recovered.agentInfo?.id) return;
 
   state.identity.isRenamed = state.info.hostname !== recovered.agentInfo.hostname;

@@ -26,7 +26,7 @@ import { pauseStreams, resumeStreams } from './status-updates.js';
 import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
-import { noteConflict, renewToken, renounceId, tokenAccepted, countMinute } from './identity.js';
+import { countPing, joinCluster, noteConflict, renewToken, renounceId, tokenAccepted } from './identity.js';
 
 /** The longest pause after a failed connection, unless the first backoff is longer. */
 const RECONNECT_MS = 5000;
@@ -158,6 +158,7 @@ function registration(state: AgentState): AgentCall {
     checkpointedResources: resourcesToMessages(state.checkpointedResources),
     resourceVersion,
     lineage: state.identity.lineage,
+    clusterId: state.identity.clusterId,
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
     ...(config.confines ? { confines: true } : {}),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
@@ -257,6 +258,7 @@ function run(
   state.phase = 'RUNNING';
   state.hasAllTasks = true;
   checkpointAgent(state, effects);
+  joinCluster(state, message.clusterId, effects);
   tokenAccepted(state, message.type === 'AGENT_REGISTERED', effects);
   state.pingTimeoutMs = message.totalPingTimeoutSeconds * 1000;
   log(effects, 'info', message.type === 'AGENT_REGISTERED' ? 'registered' : 're-registered', {
@@ -291,7 +293,7 @@ function setPingTimer(state: AgentState, effects: Effects): void {
 
 /** Responds in every phase, so that a slow agent is not considered dead. */
 export function ping(state: AgentState, connected: boolean, effects: Effects): void {
-  const news = countMinute(state, effects) ? { lineage: state.identity.lineage } : {};
+  const news = countPing(state, effects) ? { lineage: state.identity.lineage } : {};
   sendToMaster(state, { type: 'PONG', ...news }, effects);
   if (state.phase !== 'RUNNING') return;
   if (connected) {

@@ -201,11 +201,11 @@ export interface Identity {
   lineage: Lineage;
   /** A master has accepted the latest token, so the next registration needs a new one. */
   isAccepted: boolean;
-  /** When the present minute of `lineage` began. */
-  countedMs: number;
+  /** The cluster in which it has last registered; empty: none. */
+  clusterId: string;
   /** The hostname has changed since the last registration. */
   isRenamed: boolean;
-  /** What the master has demanded, because the id belongs to another work directory. */
+  /** What the master has demanded, because the work directory is a copy or belongs to another cluster. */
   conflict: 'WAIT' | 'RENOUNCE' | null;
 }
 

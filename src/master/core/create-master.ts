@@ -56,6 +56,7 @@ export function createMaster(config: MasterConfig): MasterState {
     agentPrincipals: new Map(),
     identities: new Map(),
     claimants: new Map(),
+    cluster: { id: null, isNew: false },
     receipts: new Map(),
     recoveredCount: 0,
     unreachableAgents: new Map(),
@@ -112,6 +113,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   const { allocator, settings } = state;
   state.electedMs = state.nowMs;
   state.isRecovered = true;
+  state.cluster = { id: registry.clusterId, isNew: false };
   noteStoredIds(state, registry);
   fill(state.recoveredAgents, registry.agents);
   fill(state.agentPrincipals, registry.principals);

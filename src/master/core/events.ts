@@ -97,7 +97,14 @@ export type OperatorCall =
    * Resolves a conflict between machines that want the same agent id. `keep` names the machine that gets the id, by
    * hostname or IP address, with an optional port. This call is not part of Mesos.
    */
-  | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string; readonly force?: boolean }
+  | {
+      readonly type: 'RESOLVE_AGENT';
+      readonly agentId: AgentId;
+      readonly keep: string;
+      readonly force?: boolean;
+      /** The cluster takes the id of the kept machine's cluster. */
+      readonly takesClusterId?: boolean;
+    }
   /** Turns the publishing of operator events on or off. It is on while the operator API has subscribers. */
   | { readonly type: 'WATCH'; readonly watching: boolean }
   /** A framework's UPDATE_FRAMEWORK over the v1 API. It is handled like an operator call, since it needs a response. */

@@ -435,6 +435,8 @@ export interface MasterState {
    */
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
+  /** `id` is null until an agent registers. `isNew`: this leader has made it, since no agent had one. */
+  cluster: { readonly id: string | null; isNew: boolean };
   /**
    * For each agent whose executors have sent messages: the highest number that has arrived, and the numbers in the
    * `keptMessages` of frameworks. An entry outlives the agent's record, since an unreachable agent may send them again.

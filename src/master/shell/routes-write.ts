@@ -153,6 +153,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
         agentId: agentIn(form),
         keep: field(form, 'keep'),
         force: form.get('force') === 'true',
+        takesClusterId: form.get('takeClusterId') === 'true',
       };
     },
   },

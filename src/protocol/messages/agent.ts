@@ -45,14 +45,15 @@ const acls = optional(text('ACLs of the cluster in JSON; absent: everything is a
 const fullAcls = optional(text('Replaces `acls`; it also has the lists that older agents reject.'));
 const revoked = optional(longList(text('Id of a certificate.'), 'Revoked certificates.'));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
+const formerCluster = since(11, optional(text('The cluster in which it has last registered; empty: none.')));
 
 /** Tells a work directory from its copies; see docs/internals/agent-identity.md. */
 export const lineage = object(
   {
     serial: integer('Number of the latest token.'),
     tokens: list(text('Random text.'), 'The latest tokens, the oldest first. Each registration adds one.'),
-    minutes: optional(integer('How long it has been registered with volumes; absent: 0.')),
-    isCopy: flag('A master has found that another directory has its agent id.'),
+    minutes: optional(integer('Grows with each ping while it has volumes, until 0.7.0 with each minute; absent: 0.')),
+    isCopy: flag('It is known to be a copy of the directory that had its agent id.'),
   },
   'The registrations of a work directory.',
 );
@@ -129,6 +130,7 @@ export const AGENT_CALLS = {
     workingResources,
     hasDiskPressure,
     lineage: optional(lineage),
+    clusterId: formerCluster,
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -152,6 +154,7 @@ export const AGENT_CALLS = {
     workingResources,
     hasDiskPressure,
     lineage: optional(lineage),
+    clusterId: formerCluster,
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
   UPDATE_AGENT: message('UPDATE_AGENT', 'The resources, devices or disk pressure of the agent have changed.', {
@@ -192,6 +195,7 @@ export const AGENT_EVENTS = {
   AGENT_REGISTERED: message('AGENT_REGISTERED', 'The agent is registered with this id.', {
     agentId,
     masterId: text('Id of the master.'),
+    clusterId: since(11, optional(text('Id of the cluster.'))),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
     fullAcls,
@@ -201,6 +205,7 @@ export const AGENT_EVENTS = {
   AGENT_REREGISTERED: message('AGENT_REREGISTERED', 'The agent is reregistered.', {
     agentId,
     masterId: text('Id of the master.'),
+    clusterId: since(11, optional(text('Id of the cluster.'))),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
     fullAcls,
@@ -271,9 +276,10 @@ export const AGENT_EVENTS = {
     limit: integer('Maximum number of tasks.'),
   }),
   UPDATE_ACCESS: message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, fullAcls, revoked }),
-  AGENT_CONFLICT: message('AGENT_CONFLICT', 'The id of the agent belongs to another work directory.', {
+  AGENT_CONFLICT: message('AGENT_CONFLICT', 'The work directory is a copy, or belongs to another cluster.', {
     agentId,
     action: oneOf(['WAIT', 'RENOUNCE'], 'Retry until an operator decides, or give up id, tasks and volumes.'),
+    clusterId: since(11, optional(text('Id of the cluster of the master, if the agent has another one.'))),
   }),
   MESSAGE_ACKNOWLEDGEMENT: since(
     11,

@@ -14,7 +14,7 @@ export const agentIdentity = object(
     token: optional(
       object(
         { serial: integer('Number.'), value: text('Text.'), minutes: optional(integer('As in its lineage.')) },
-        'That of its last registration.',
+        'That of its last registration, with the last counter that a master has seen.',
       ),
     ),
     volumes: longList(agentVolume, 'Its volumes.'),

@@ -14,7 +14,7 @@ import { agentInfo, frameworkInfo } from '../messages/framework.js';
 import { drainConfig } from '../messages/operator-shapes.js';
 import { findFault } from '../schema/refusal.js';
 import { message } from '../messages/scheduler.js';
-import { bytes, flag, frameworkId, integer, list, number, optional, text } from '../schema/schema.js';
+import { bytes, flag, frameworkId, integer, list, number, optional, since, text } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { executorInfo, statusUpdate, taskInfo } from '../messages/task.js';
 import { PROTOCOL_VERSION } from '../versions.js';
@@ -64,7 +64,12 @@ export const CHECKPOINTS = {
   LINEAGE: message('LINEAGE', 'The tokens of the work directory; stored apart from the other records.', {
     lineage,
     isAccepted: flag('A master has accepted the latest token.'),
+    isCopied: since(11, optional(flag('Set by the reader: the record was written in another directory.'))),
   }),
+  CLUSTER: since(
+    11,
+    message('CLUSTER', 'The cluster in which the agent has last registered.', { clusterId: text('Id.') }),
+  ),
 } as const;
 
 export type CheckpointType = keyof typeof CHECKPOINTS;
@@ -86,6 +91,7 @@ const OPCODES = {
   OPERATION: 12,
   RESOURCES_CHANGE: 13,
   LINEAGE: 14,
+  CLUSTER: 15,
 } as const satisfies Record<CheckpointType, number>;
 
 const TYPES = Object.keys(CHECKPOINTS) as CheckpointType[];

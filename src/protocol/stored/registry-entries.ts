@@ -10,7 +10,7 @@ import { lateAgents } from './late-agents.js';
 import { flag, integer, list, map, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { storedAdmission, storedMember } from './members.js';
-import { revocations, roleUsages, storedPromises } from './registry.js';
+import { cluster, revocations, roleUsages, storedPromises } from './registry.js';
 import { agentIdentity } from './agent-identity.js';
 
 const head = object(
@@ -57,6 +57,7 @@ const shared = object(
 const SCHEMAS = {
   head,
   leader: masterInfo,
+  cluster,
   agent: agentEntry,
   weights,
   quotas,

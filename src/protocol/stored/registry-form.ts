@@ -5,6 +5,7 @@
  *
  *     head             format version, number and digest of the other entries, capabilities that a master needs
  *     leader           MasterInfo of the master that wrote last
+ *     cluster          the id of the cluster
  *     agent/ID         an agent: admitted, unreachable or gone, deactivated, draining
  *     member/NAME      a person, program or machine that has joined with a token
  *     weights, quotas, maintenance, usages, revocations, admission, promises
@@ -174,7 +175,17 @@ export class RegistryForm {
     const ids = new Set([...agents.keys(), ...unreachable.keys(), ...gone.keys(), ...deactivated]);
     const ofAgents = [...ids].map((id) => AGENT + id);
     const ofJobs = allJobKeys(this.registry.jobs);
-    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'admission', 'promises', LATE_AGENTS];
+    const others = [
+      'cluster',
+      'weights',
+      'quotas',
+      'maintenance',
+      'usages',
+      'revocations',
+      'admission',
+      'promises',
+      LATE_AGENTS,
+    ];
     const ofMembers = [...this.registry.members.keys()].map((name) => MEMBER + name);
     return this.writesOfKeys([...ofAgents, ...ofMembers, ...others, ...ofJobs]);
   }
@@ -210,6 +221,8 @@ export class RegistryForm {
         return registry.admission === null ? null : encodeEntry('admission', registry.admission);
       case 'leader':
         return this.leader === null ? null : encodeEntry('leader', this.leader);
+      case 'cluster':
+        return registry.clusterId === null ? null : encodeEntry('cluster', { id: registry.clusterId });
       case 'weights':
         return this.unlessEmpty(
           'weights',
@@ -292,6 +305,8 @@ function movedAgent(operation: RegistryOperation): AgentId | undefined {
 /** The keys that an operation can change. */
 function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Iterable<string>): string[] {
   switch (operation.type) {
+    case 'SET_CLUSTER_ID':
+      return ['cluster'];
     case 'UPDATE_WEIGHTS':
       return ['weights'];
     case 'SET_MEMBER':
@@ -456,6 +471,9 @@ function readOther(registry: Registry, key: string, value: Uint8Array, location:
     return void registry.members.set(key.slice(MEMBER.length), decodeEntry('member', key, value, location));
   }
   switch (key) {
+    case 'cluster':
+      registry.clusterId = decodeEntry('cluster', key, value, location).id;
+      return;
     case 'weights':
       for (const { role, weight } of decodeEntry('weights', key, value, location)) {
         registry.weights.set(role, weight);

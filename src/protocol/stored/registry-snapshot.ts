@@ -24,6 +24,7 @@ import { agentIdentity } from './agent-identity.js';
 
 export const registrySnapshot = object(
   {
+    clusterId: optional(text('Id of the cluster.')),
     agents: longList(agentInfo, 'Admitted agents, in the order of their admission.'),
     principals: optional(
       longList(object({ agentId, principal: text('Name.') }, 'An agent.'), 'Principals that registered agents.'),
@@ -93,6 +94,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const late = registry.jobs.lateAgents === undefined ? {} : { lateAgents: registry.jobs.lateAgents };
   const admission = registry.admission === null ? {} : { admission: registry.admission };
   return {
+    ...(registry.clusterId === null ? {} : { clusterId: registry.clusterId }),
     agents: [...registry.agents.values()],
     ...filled,
     ...admission,
@@ -135,6 +137,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   for (const config of rest.quotas ?? []) registry.quotas.set(config.role, config);
   if (rest.schedule !== undefined) setSchedule(registry.maintenance, rest.schedule);
   startMaintenance(registry.maintenance, rest.downMachines ?? []);
+  registry.clusterId = rest.clusterId ?? null;
   registry.roleUsages = rest.roleUsages ?? null;
   registry.promises = rest.promises ?? [];
   registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;

@@ -27,6 +27,8 @@ import type { AgentIdentity } from './agent-identity.js';
 import type { Admission, Member, MemberOperation } from './members.js';
 
 export interface Registry {
+  /** Null until the first agent registers. */
+  clusterId: string | null;
   /** Admitted agents, by id. */
   readonly agents: Map<AgentId, AgentInfo>;
   /** The principals that registered the agents; also of unreachable ones. */
@@ -99,6 +101,8 @@ export const storedPromises = longList(
 );
 export type StoredPromises = Type.Static<typeof storedPromises>;
 
+export const cluster = object({ id: text('Its agents keep it, too.') }, 'The cluster.');
+
 export const revocations = object({ ids: longList(text('Id.'), 'Certificates.') }, 'Revoked certificates.');
 
 /** Operations that a master can request. The info of an agent has its id; times are in milliseconds since 1970. */
@@ -133,6 +137,7 @@ export type RegistryOperation =
   | { readonly type: 'STOP_MAINTENANCE'; readonly machines: readonly MachineId[] }
   | { readonly type: 'REVOKE_CERTIFICATES'; readonly ids: readonly string[] }
   | MemberOperation
+  | { readonly type: 'SET_CLUSTER_ID'; readonly clusterId: string }
   | JobOperation;
 
 /** Result of an operation. A rejected operation does not change the registry. */
@@ -147,6 +152,7 @@ const GONE: RegistryOutcome = { ok: false, refusal: 'Agent is gone' };
 
 export function emptyRegistry(): Registry {
   return {
+    clusterId: null,
     agents: new Map(),
     principals: new Map(),
     identities: new Map(),
@@ -249,6 +255,9 @@ function applyOperators(registry: Registry, operation: OperatorOperation): Regis
       return CHANGED;
     case 'SET_ADMISSION':
       registry.admission = operation.admission;
+      return CHANGED;
+    case 'SET_CLUSTER_ID':
+      registry.clusterId = operation.clusterId;
       return CHANGED;
     case 'UPDATE_WEIGHTS':
       for (const { role, weight } of operation.weights) registry.weights.set(role, weight);

@@ -90,6 +90,7 @@ test('[C14] a registration has version, capabilities, resources and their versio
     version: '1.2.3',
     capabilities: ['MULTI_ROLE', 'X'],
     checkpointedResources: [],
+    clusterId: '',
     lineage: { serial: 1, tokens: [agent.state.resourceVersion.slice(0, 8)], isCopy: false },
     resourceVersion: agent.state.resourceVersion,
   });

@@ -135,7 +135,7 @@ test('an agent with a volume has its id again after maintenance', async (t) => {
   await expect('volume show S0', /orders/);
 });
 
-test('the original gets its id back from a clone, and both keep their data', async (t) => {
+test('a copied work directory waits for an operator, the original gets its id back, and both keep their data', async (t) => {
   const { directory, listed, expect, boot, agent } = await openCluster(t);
   const volumeOn = (host: string): string => join(directory, host, 'volumes/roles/db/orders');
   await waitFor('the volume on the agent', async () =>
@@ -147,6 +147,8 @@ test('the original gets its id back from a clone, and both keep their data', asy
   cpSync(join(directory, 'node1'), join(directory, 'clone'), { recursive: true });
 
   await boot('clone', { reconfigurationPolicy: 'any' });
+  await listed(/conflict/);
+  await expect('agent resolve S0 --keep clone', /belongs to clone/);
   await listed(/S0\s+clone:\d+\s+active/);
   await boot('node1');
   await listed(/conflict/);

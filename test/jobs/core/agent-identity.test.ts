@@ -2,68 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_TOKENS } from '../../../src/agent/core/identity.js';
-import { conflictsIn } from '../../../src/master/core/agents/claimants.js';
 import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
-import { ControlledCluster } from './controlled-cluster.js';
-
-const SETTLE_MS = 15_000;
-
-class Machines extends ControlledCluster {
-  readonly id = this.agent('a1').info.id!;
-
-  constructor() {
-    super(1, [], { registryMaxAgentAgeMs: 5000, registryGcIntervalMs: 1000 });
-  }
-
-  withDatabase(): this {
-    this.create({ role: 'db', volume: { path: 'data', size: '10MB' } });
-    this.advance(SETTLE_MS);
-    return this;
-  }
-
-  agent(name: string) {
-    return this.cluster.agents.get(name)!.process.state;
-  }
-
-  records(name: string) {
-    return this.cluster.agents.get(name)!.disk['records'];
-  }
-
-  /** A larger machine gets a copy of the disk, and stays off. */
-  copy(from: string, to: string): void {
-    this.cluster.addAgent(to, 'cpus:16;mem:8192;disk:1000');
-    this.cluster.crashAgent(to);
-    for (const [key, record] of this.records(from)) this.records(to).set(key, record);
-  }
-
-  boot(name: string, ms = SETTLE_MS): void {
-    this.cluster.restartAgent(name, 'reboot');
-    this.advance(ms);
-  }
-
-  powerOff(name: string): void {
-    this.cluster.crashAgent(name);
-    for (const one of [...this.cluster.executors.values()]) if (one.host === name) this.cluster.killExecutor(one, 9);
-  }
-
-  resolve(keep: string, force = false): void {
-    this.cluster.operate({ type: 'RESOLVE_AGENT', agentId: this.id, keep, force });
-    this.advance(SETTLE_MS);
-  }
-
-  /** Where the database runs, and which machines wait for an operator. */
-  expect(hosts: string[], conflicts: string[] = []): void {
-    const waiting = conflictsIn(this.cluster.master.state.claimants).map(({ hostname }) => hostname);
-    assert.deepEqual([[...this.cluster.executors.values()].map(({ host }) => host), waiting], [hosts, conflicts]);
-
-    const volumes = this.launchedInfos.map(
-      ({ resources }) => resources!.find(({ disk }) => disk)!.disk!.persistence!.id,
-    );
-    assert.equal(new Set(volumes).size, 1, 'it has never got another volume');
-  }
-}
+import { Machines, SETTLE_MS } from './machines.js';
 
 for (const awayMs of [0, 60_000]) {
   test(`[C15] id and volume follow the work directory to another name and size after ${awayMs} ms`, () => {
@@ -109,10 +51,10 @@ test('a copy from before the last registration is refused however often it tries
   on.expect(['snapshot']);
 });
 
-test('a snapshot from two minutes before the end of a registered agent waits for an operator', () => {
+test('a snapshot from two pings before the end of a registered agent waits for an operator', () => {
   const on = new Machines().withDatabase();
   on.copy('a1', 'snapshot');
-  on.advance(120_000);
+  on.advance(2100);
   on.powerOff('a1');
   on.failOver();
   on.boot('snapshot');
@@ -144,8 +86,8 @@ test('a copy that lacks a volume of an unreachable original gets its id only by 
 
 test('an original that appears after its clone keeps its volume, and gets its id back by one command', () => {
   const on = new Machines().withDatabase();
-  on.copy('a1', 'clone');
   on.powerOff('a1');
+  on.copy('a1', 'clone');
   on.boot('clone');
   on.boot('a1');
   on.resolve('nowhere');

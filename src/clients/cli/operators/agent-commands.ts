@@ -47,12 +47,13 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       const { markAgentsGone } = await import('./give-up.js');
       await markAgentsGone(texts, withOuter(flags, command), context);
     });
-  withClientFlags(agent.command('resolve').description('decide which of the machines that claim an agent keeps its id'))
+  withClientFlags(agent.command('resolve').description('decide about a copied agent, or one of another cluster'))
     .argument('<agent>', 'its id, also without the prefix of the master (S12), or its hostname')
     .requiredOption(
       '--keep <host>',
       'the machine with the right data: its hostname, IP address or HOST:PORT, or current for the one that has the id',
     )
+    .option('--take-cluster-id', "admit all agents of that machine's cluster, and refuse those of the present one")
     .option('--force', 'also if that gives up a volume that no other connected machine has')
     .option(...YES)
     .option(...JSON_CHANGES)

@@ -1,6 +1,6 @@
 /** `mete agent mark-gone` and `mete agent resolve`. Both give up volumes, which cannot be undone. */
 import { MeteError } from '../../../base/errors.js';
-import type { AgentListJson } from '../../../protocol/master-responses.js';
+import type { AgentConflictJson, AgentListJson } from '../../../protocol/master-responses.js';
 import { type KnownAgent, volumesOf, volumeText } from '../../columns/known-agents.js';
 import { type ChangeFlags, type ReportChange, reportChanges } from '../changes.js';
 import { clientOf } from '../client-flags.js';
@@ -21,6 +21,7 @@ export interface GiveUpFlags extends ChangeFlags {
 export interface ResolveFlags extends GiveUpFlags {
   readonly keep: string;
   readonly force?: boolean;
+  readonly takeClusterId?: boolean;
 }
 
 function isIdOf(text: string, { id }: { readonly id: string }): boolean {
@@ -96,24 +97,56 @@ export async function markAgentsGone(
   });
 }
 
-/** Decides which of the machines that claim an agent keeps its id. */
+function textsOfDecision(
+  { id, hostname, other_cluster: cluster }: AgentConflictJson,
+  { keep, takeClusterId }: ResolveFlags,
+): [question: string, result: string, consequence: string] {
+  const [kept, host] = [printableCell(keep), printableCell(hostname)];
+  if (cluster === undefined) {
+    return [
+      `All machines but ${kept} give up their tasks and volumes.`,
+      `agent ${id} belongs to ${kept}`,
+      'other running machines join as new agents; their data stays on disk',
+    ];
+  }
+  if (takeClusterId === true) {
+    return [
+      'Registered agents with tasks or volumes will be refused.',
+      `the cluster has the id ${printableCell(cluster)}`,
+      'all agents register again; mete agents names those that are refused',
+    ];
+  }
+  if (keep === 'current') {
+    return [`${host} gives up its tasks and volumes.`, `${host} joins as a new agent`, 'its data stays on disk'];
+  }
+  return [
+    `${host} brings in the tasks and volumes of another cluster.`,
+    `${host} joins with its tasks and volumes`,
+    'a job that then has two volumes for an index is held until you choose one',
+  ];
+}
+
+/** Decides which of the machines that claim an agent keeps its id, or whether one of another cluster joins. */
 export async function resolveAgent(text: string, flags: ResolveFlags, context: CommandContext): Promise<void> {
-  const { keep, force = false } = flags;
+  const { keep, force = false, takeClusterId = false } = flags;
   const request = clientOf(flags, context);
   const { conflicts = [] } = (await request('/slaves')) as AgentListJson;
 
   // The master may know nothing of the agent but the conflict.
   const claimed = new Set(conflicts.filter((one) => isIdOf(text, one) || one.hostname === text).map((one) => one.id));
   const id = claimed.size === 1 ? [...claimed][0]! : (await findAgentToGiveUp(request, text)).id;
-  if (!conflicts.some((one) => one.id === id)) {
+  const conflict = conflicts.find((one) => one.id === id);
+  if (conflict === undefined) {
     const hint = 'mete agents lists a conflict while the agent of the other machine runs';
     throw new MeteError('NOT_FOUND', { field: 'agent', value: text, reason: 'no other machine claims it', hint });
   }
 
-  await confirm(`All machines but ${printableCell(keep)} give up their tasks and volumes. Go on?`, flags, context);
+  const [question, ...results] = textsOfDecision(conflict, flags);
+  await confirm(`${question} Go on?`, flags, context);
+  const options = { force: String(force), takeClusterId: String(takeClusterId) };
   await reportChanges(flags, context, async (report) => {
-    await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep, force: String(force) }));
-    report(`agent ${id} belongs to ${printableCell(keep)}`, { action: 'resolve', kind: 'agent', id, keep });
-    report('other running machines join as new agents; their data stays on disk');
+    await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep, ...options }));
+    report(results[0], { action: 'resolve', kind: 'agent', id, keep });
+    report(results[1]);
   });
 }

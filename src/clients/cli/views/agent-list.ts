@@ -24,10 +24,14 @@ function conflictRows({ conflicts = [] }: AgentListJson): [id: string, host: str
 }
 
 export function conflictNotes({ conflicts = [] }: AgentListJson): string[] {
-  return conflicts.map(({ id, hostname, ip, port }) => {
+  return conflicts.map(({ id, hostname, ip, port, other_cluster: cluster }) => {
     const machine = printableCell(hostname === ip ? ip : `${hostname} (${ip})`);
     const command = printableCell(`mete agent resolve ${id} --keep`);
-    return `${machine} has another copy of an agent's work directory; keep this copy, or the agent's:\n  ${command} ${printableCell(hostPort(ip, port))}\n  ${command} current`;
+    const keep = `${command} ${printableCell(hostPort(ip, port))}`;
+    if (cluster === undefined) {
+      return `${machine} has another copy of an agent's work directory; keep this copy, or the agent's:\n  ${keep}\n  ${command} current`;
+    }
+    return `${machine} has tasks or volumes of another cluster; bring them in, or clear the agent:\n  ${keep}\n  ${command} current --force`;
   });
 }
 

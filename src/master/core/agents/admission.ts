@@ -13,6 +13,7 @@ import { warn } from '../send.js';
 import type { Agent, LinkRecord, MasterState } from '../state.js';
 import { receiptFor } from '../tasks/executor-messages.js';
 import { refusalOf } from '../validation/index.js';
+import { clusterField } from './cluster-id.js';
 import { isOlder, parseVersion } from './version.js';
 import { totalPingTimeoutMs } from './pings.js';
 
@@ -94,6 +95,7 @@ export function registeredMessage(state: MasterState, agent: Agent): MessageOf<'
     type: 'AGENT_REGISTERED',
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
+    ...clusterField(state),
     totalPingTimeoutSeconds: totalPingTimeoutMs(state) / 1000,
     messages: receiptFor(state, agent.id),
     ...accessForAgent(state),

@@ -1,6 +1,7 @@
 /**
  * A claimant is a machine that tries to register with an agent id that might belong to another machine, for example
- * after a disk was cloned. The master remembers the claimant until the claimant stops retrying.
+ * after a disk was cloned, or with the tasks or volumes of another cluster. The master remembers the claimant until the
+ * claimant stops retrying.
  */
 import type { LinkId } from '../../../base/core.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -12,6 +13,8 @@ export interface Claimant {
   readonly port: number;
   /** The ids of the claimant's persistent volumes. */
   readonly volumes: readonly string[];
+  /** The id of the claimant's cluster, if that is not this one. */
+  readonly otherCluster: string | undefined;
   /** Whether the claimant can give up the id without an operator's decision, since it would lose no tasks or data. */
   readonly isDispensable: boolean;
   /**

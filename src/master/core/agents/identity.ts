@@ -13,6 +13,7 @@ import type { Agent, LinkRecord, MasterState } from '../state.js';
 import { addressOf } from './addresses.js';
 import { closeLink, disconnectAgent, ipOfAgent, type Registration } from './agents.js';
 import { type Claimant, claimantsOf } from './claimants.js';
+import { clusterField, otherClusterOf } from './cluster-id.js';
 import { removeAgent } from './loss.js';
 import { sendPing } from './pings.js';
 import { lastInfoOf, volumesOn } from './record.js';
@@ -30,7 +31,7 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
  * Whether a work directory is the one that last registered this agent id, or a later state of it. `token` is the
  * identity token that the master stored for the id, and `lineage` has the directory's most recent tokens.
  *
- * The directory must have been registered for at least as many minutes as the master has stored, and must have `token`.
+ * The directory must have counted at least as many pings as the master has stored, and must have `token`.
  * A token that is older than all those in `lineage` counts as present, because directories drop their old tokens. The
  * master can have such an old token after its registry was restored from a backup.
  */
@@ -90,6 +91,28 @@ export function formerIdOf(state: MasterState, link: LinkRecord, call: Registrat
   return absent;
 }
 
+function hasWork(call: Registration): boolean {
+  return volumeIdsOf(call).size > 0 || (call.type === 'REREGISTER_AGENT' && (call.tasks ?? []).length > 0);
+}
+
+/**
+ * Whether a machine without an agent id may register. Its volumes must neither be copies nor belong to another cluster.
+ * Otherwise it waits for an operator, under a name that stands in for the id.
+ */
+export function checkNewAgent(
+  state: MasterState,
+  link: LinkRecord,
+  call: Registration,
+  effects: MasterEffect[],
+): boolean {
+  if (!hasWork(call) || (call.lineage?.isCopy !== true && otherClusterOf(state, call) === undefined)) return true;
+
+  const { hostname, port = 0 } = call.agentInfo;
+  const isAdmitted = checkIdentity(state, `new-${hostname}-${port}` as AgentId, link, call, effects);
+  if (isAdmitted) state.claimants.delete(link.id);
+  return isAdmitted;
+}
+
 function isDispensable(call: Registration): boolean {
   if (call.type === 'REGISTER_AGENT') return false;
 
@@ -115,17 +138,19 @@ export function checkIdentity(
   const known = state.claimants.get(link.id);
   if (known?.agentId === id) {
     awaitRetry(state, link.id, effects);
-    respond(link.id, known, effects);
+    respond(state, link.id, known, effects);
     return known.stage === 'chosen';
   }
 
   const ip = ipOfAgent(call, link);
-  const isPlausible = mayBeOriginal(state, id, link, call) && claimantsOf(state.claimants, id, 'chosen').length === 0;
+  const otherCluster = hasWork(call) ? otherClusterOf(state, call) : undefined;
+  const isUndecided = claimantsOf(state.claimants, id, 'chosen').length === 0;
+  const isPlausible = otherCluster === undefined && isUndecided && mayBeOriginal(state, id, link, call);
   const isSameProcess = agent?.resourceVersion === call.resourceVersion && agent?.ip === ip;
   if (isPlausible && (agent?.link == null || isSameProcess)) return true;
 
   const { hostname, port = 0 } = call.agentInfo;
-  const facts = { volumes: [...volumeIdsOf(call)], isDispensable: isDispensable(call) };
+  const facts = { volumes: [...volumeIdsOf(call)], otherCluster, isDispensable: isDispensable(call) };
   const claimant: Claimant = { agentId: id, hostname, ip, port, ...facts, stage: 'probing', awaitedPongs: 0 };
   for (const [other, one] of state.claimants) {
     if (one.ip === ip && one.port === port && one.hostname === hostname && other < link.id)
@@ -138,7 +163,7 @@ export function checkIdentity(
     sendPing(agent, effects);
     claimant.awaitedPongs = agent.openPings;
   } else {
-    refuse(link.id, claimant, effects);
+    refuse(state, link.id, claimant, effects);
   }
   return false;
 }
@@ -159,30 +184,33 @@ export function dropClaimant(state: MasterState, link: LinkId, effects: MasterEf
  * Counts an agent's pong, and refuses each claimant of the agent's id for which the pong proves the agent alive. Only
  * the answer to a ping that was sent after the claimant arrived is such proof.
  */
-export function refuseClaimantsOnPong({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
+export function refuseClaimantsOnPong(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
+  const { claimants } = state;
   if (claimants.size === 0) return;
 
   for (const [link, claimant] of claimantsOf(claimants, agent.id, 'probing')) {
-    if (--claimant.awaitedPongs === 0) refuse(link, claimant, effects);
+    if (--claimant.awaitedPongs === 0) refuse(state, link, claimant, effects);
   }
 }
 
-function refuse(link: LinkId, claimant: Claimant, effects: MasterEffect[]): void {
-  const { agentId: agent, hostname, ip } = claimant;
+function refuse(state: MasterState, link: LinkId, claimant: Claimant, effects: MasterEffect[]): void {
+  const { agentId: agent, hostname, ip, otherCluster } = claimant;
   claimant.stage = claimant.isDispensable ? 'dismissed' : 'refused';
-  respond(link, claimant, effects);
+  respond(state, link, claimant, effects);
 
   const outcome = claimant.isDispensable ? 'it must join as a new agent' : 'mete agent resolve decides the conflict';
-  warn(effects, `a machine with another copy of its work directory claims an agent; ${outcome}`, {
-    agent,
-    hostname,
-    ip,
-  });
+  const fact =
+    otherCluster === undefined
+      ? 'a machine with another copy of its work directory claims an agent'
+      : 'an agent has tasks or volumes of another cluster';
+  warn(effects, `${fact}; ${outcome}`, { agent, hostname, ip });
 }
 
-function respond(link: LinkId, { agentId, stage }: Claimant, effects: MasterEffect[]): void {
+function respond(state: MasterState, link: LinkId, claimant: Claimant, effects: MasterEffect[]): void {
+  const { agentId, stage, otherCluster } = claimant;
+  const cluster = otherCluster === undefined ? {} : clusterField(state);
   if (stage === 'dismissed') dismiss(link, agentId, effects);
-  else if (stage === 'refused') toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT' }, effects);
+  else if (stage === 'refused') toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT', ...cluster }, effects);
 }
 
 /** Makes a machine give up an agent id. */
@@ -213,7 +241,7 @@ export function resolveConflict(
 ): void {
   for (const [link, claimant] of claimantsOf(state.claimants, id, 'refused')) {
     claimant.stage = claimant === chosen ? 'chosen' : 'dismissed';
-    respond(link, claimant, effects);
+    respond(state, link, claimant, effects);
   }
 
   const agent = state.agents.get(id);

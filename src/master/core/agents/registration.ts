@@ -11,6 +11,7 @@ import { withFields } from '../../../base/with-fields.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
+import { settleClusterId } from './cluster-id.js';
 import { removeAgent } from './loss.js';
 import { addressOf } from './addresses.js';
 import { shutdownReason } from './drain.js';
@@ -25,7 +26,7 @@ import { storeInRegistry } from '../registry-writes.js';
 import { validateRegisterAgent } from '../validation/index.js';
 import { beginTransition, isChanging } from './transitions.js';
 import { agentRefusal, createAgent, refuseAgent, registeredMessage } from './admission.js';
-import { formerIdOf, checkIdentity } from './identity.js';
+import { checkIdentity, checkNewAgent, formerIdOf } from './identity.js';
 import { noteIdentity } from './record.js';
 import { readmit } from './reregistration.js';
 
@@ -68,8 +69,10 @@ export function registerAgent(
     return;
   }
 
+  settleClusterId(state, call, effects);
   const formerId = formerIdOf(state, link, call);
   if (formerId !== undefined) return giveIdBack(state, formerId, link, call, effects);
+  if (!checkNewAgent(state, link, call, effects)) return;
 
   if (known !== null) {
     const stolen = ownerRefusal(state, link, known.id);

@@ -27,6 +27,7 @@ import {
   setDiskPressure,
   applyMaintenance,
 } from './agents.js';
+import { clusterField, settleClusterId } from './cluster-id.js';
 import { scheduleReport } from './completed-tasks.js';
 import { endSilence, isOffered } from './conditions.js';
 import { shutdownReason, continueDrain } from './drain.js';
@@ -106,6 +107,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
   }
+  settleClusterId(state, call, effects);
   if (checkIdentity(state, id, link, call, effects)) readmit(state, link, call, effects);
 }
 
@@ -227,6 +229,7 @@ function reregisteredMessage(
     type: 'AGENT_REREGISTERED',
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
+    ...clusterField(state),
     totalPingTimeoutSeconds: totalPingTimeoutMs(state) / 1000,
     messages: receiptFor(state, agent.id),
     ...accessForAgent(state),

@@ -2,6 +2,7 @@
 import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { DrainConfig } from '../../../protocol/messages/operator-shapes.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
+import { setClusterId } from '../agents/cluster-id.js';
 import { deactivate, markGone, reactivate, continueDrain } from '../agents/drain.js';
 import { type CallResult, type CallOf, DONE, type OperatorHandler } from './handler.js';
 import { printMachine } from './maintenance.js';
@@ -72,7 +73,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
     },
   },
   RESOLVE_AGENT: {
-    act(state, { agentId, keep, force = false }, effects) {
+    act(state, { agentId, keep, force = false, takesClusterId = false }, effects) {
       const claimants = claimantsOf(state.claimants, agentId, 'refused').map(([, claimant]) => claimant);
       if (claimants.length === 0) return { status: 400, body: `Agent '${agentId}' has no conflict` };
       if (isChanging(state, agentId)) return { status: 503, body: `Agent '${agentId}' is changing its state` };
@@ -89,6 +90,14 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
         const waiting = claimants.map(({ ip, port }) => hostPort(ip, port)).join(', ');
         const choices = `${waiting} (waiting) and '${LAST_HOLDER}' (${holder.hostname}, as it has last registered)`;
         return { status: 400, body: `'${keep}' does not name exactly one of ${choices}` };
+      }
+
+      if (takesClusterId) {
+        const id = matches[0]?.otherCluster;
+        if (id === undefined) return { status: 400, body: `'${keep}' is not a machine of another cluster` };
+
+        setClusterId(state, id, effects);
+        return DONE;
       }
 
       const loss = force ? null : lossOfOnlyCopy(state, agentId, claimants, matches[0]);

@@ -213,11 +213,12 @@ export function printAgentLists(
   search: AgentSearch,
   visibility: Visibility,
 ): Partial<Record<keyof AgentListJson, Pieces>> {
-  const claimants = conflictsIn(state.claimants).map(({ agentId, hostname, ip, port }) => ({
+  const claimants = conflictsIn(state.claimants).map(({ agentId, hostname, ip, port, otherCluster }) => ({
     id: agentId,
     hostname,
     ip,
     port,
+    ...(otherCluster === undefined ? {} : { other_cluster: otherCluster }),
   }));
   const conflicts = selected(claimants, search, (claimant) => claimant);
   const gone = search.text === undefined ? [] : selected(state.goneAgents, search, ([id]) => ({ id }));
