@@ -212,6 +212,8 @@ export interface JobView extends JobSummary {
   /** The current version and the last ten before it. */
   readonly versions?: readonly VersionView[];
   readonly volumes?: readonly VolumeView[];
+  /** Other volumes that may have the latest data of an index. The job is held until a user chooses. */
+  readonly rival_volumes?: readonly VolumeView[];
   /** Whether the ACLs let the client destroy these volumes. */
   readonly may_delete_volumes?: boolean;
   /** Whether the ACLs show the client its tasks and their history. */

@@ -103,19 +103,19 @@ test('the command that has detached a one-time job takes it back, and other work
   assert.doesNotMatch(await mete('job', 'batch'), /lost its description/);
 });
 
-test('a volume that was kept on purpose outlives the deletion of a lost job of its name', async (t) => {
+test('a job takes its kept volume again, and a lost job lists and deletes the volume of its task', async (t) => {
   const { mete, listed, runShop, loseRegistry } = await startShop(t, true);
   const volumes = async () => (await mete('volume', 'show')).match(/shop\.0\.\w+/g);
   await mete('delete', '--keep-volumes', 'shop');
   const kept = await volumes();
   await runShop();
+  assert.deepEqual([kept?.length, await volumes()], [1, kept]);
 
   await loseRegistry();
   assert.equal((await listed()).length, 1);
   assert.equal(await mete('delete', '--volumes', 'shop'), 'deleted the volume of shop.0\ndeleted job shop\n');
   await assert.rejects(mete('delete', '--volumes', 'shop'), /NOT_FOUND/);
-  assert.equal(kept?.length, 1);
-  assert.deepEqual(await volumes(), kept);
+  assert.equal(await volumes(), null);
 });
 
 test('a watch keeps the instances of an agent that a new registry has not heard of, until they end', async (t) => {

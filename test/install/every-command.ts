@@ -56,6 +56,7 @@ const CLUSTER: readonly Line[] = [
   ...['weight set ads 2', 'weight show'],
   ...['reserve add S0 db disk:100', 'reserve show'],
   ...['volume create S0 db data 10MB', 'volume show', 'volume destroy S0 data', 'reserve remove S0 db disk:100'],
+  ['volume use db.0.m5x2k1aa', /no (such )?job/],
   ...['maintenance schedule S0 --duration 1hrs', 'maintenance show', 'maintenance cancel S0'],
   ...['agent deactivate S0', 'agent reactivate S0', 'agent drain --yes S0'],
   ['agent resolve --yes S0 --keep 127.0.0.1', /claim/],

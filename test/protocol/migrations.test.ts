@@ -7,12 +7,14 @@ import { migrateRecord } from '../../src/protocol/stored/migrations/checkpoint.j
 import { migrateJobs } from '../../src/protocol/stored/migrations/jobs.js';
 import { migrateEvent } from '../../src/protocol/stored/migrations/journal.js';
 import { migrateBackup } from '../../src/protocol/stored/migrations/registry.js';
+import { isFormerVolumeId } from '../../src/protocol/stored/migrations/stamps.js';
 import { type Digest, digestOf, plus, printDigest } from '../../src/protocol/stored/registry-digest.js';
 import { readRegistry, REGISTRY_FORM } from '../../src/protocol/stored/registry-form.js';
 import { restoreRegistry } from '../../src/protocol/stored/registry-snapshot.js';
 
 const LEADER = { id: 'M1', ip: 0, port: 5050 } as MasterInfo;
-const DELETED = [{ name: 'gone', role: '*' }];
+const DELETED = [{ name: 'gone', role: '*', number: 7, frameworkId: 'F1', lastLaunchMs: 1e12 }];
+const DELETED_BY_ID = [{ name: 'gone', role: '*', id: 'n7' }];
 
 function jobOf(name: string, spec: object = {}, more: object = {}) {
   return {
@@ -51,7 +53,7 @@ function opened(head: object, values: Record<string, unknown>) {
   return { ...registry.jobs, written: writes.map(([key]) => key).sort() };
 }
 
-test('ends of instances and lost notifications are read from their messages once, and only these are rewritten', () => {
+test('ends of instances and lost notifications are read from their messages once, and other instances are not rewritten', () => {
   const gang = 'it was stopped with its gang, since instance 2 failed: ';
   const cases = [
     ['FAILED', 'Command exited with status 3', { exitCode: 3 }],
@@ -72,7 +74,7 @@ test('ends of instances and lost notifications are read from their messages once
   const expected = cases.map(([state, message, fields], index) => ({ index, state, message, ...fields }));
   assert.deepEqual([...jobs.get('a')!.instances.values()], expected);
   assert.equal(jobs.get('a')!.job.notificationLost, true);
-  assert.deepEqual(written, ['head', 'instances/a/0', 'job/a', 'leader']);
+  assert.deepEqual(written, ['head', 'instances/a/0', 'job/a', 'job/b', 'leader', 'leadership/former']);
 });
 
 test("the messages in today's format imply nothing", () => {
@@ -84,7 +86,31 @@ test("the messages in today's format imply nothing", () => {
 test('the late agents that 0.7.0 has stored as a script get an entry of their own', () => {
   const late = { unreported: ['S1'], deleted: DELETED };
   const { lateAgents, written } = opened({ form: 5 }, { 'shared/late-agents': { script: JSON.stringify(late) } });
-  assert.deepEqual([lateAgents, written], [late, ['head', 'late-agents', 'leader', 'shared/late-agents']]);
+  assert.deepEqual(
+    [lateAgents, written],
+    [{ ...late, deleted: DELETED_BY_ID }, ['head', 'late-agents', 'leader', 'shared/late-agents']],
+  );
+});
+
+test('a job gets the same id in each migration, keeps its volume, and is not held by those that it has left', () => {
+  const resource = { name: 'disk', type: 'SCALAR', scalar: 10, disk: { persistence: { id: 'db.0.m5x2k1aa' } } };
+  const volumes = [{ index: 0, agentId: 'S1', resource, reserved: true }];
+  const onAgent = ['db.0.m5x2k1aa', 'db.0.m9000000', 'db.1.m9000000'].map((id) => ({ id, role: 'db', sizeMb: 10 }));
+  const values = {
+    'agent/S1': { order: 1, unreachableTimeMs: 1e12, identity: { volumes: onAgent } },
+    'job/db': jobOf('db', { role: 'db' }, { number: 4, volumes }),
+    'job-numbers': { last: 9 },
+  };
+
+  const { jobs, leaderships } = opened({ form: 9 }, values);
+  const added = { id: 'n4', formerLaunch: 2e12, outdatedVolumes: ['db.0.m9000000'] };
+  assert.deepEqual([jobs.get('db')!.job, [...leaderships]], [{ ...values['job/db'], ...added }, [['former', 9]]]);
+  assert.deepEqual(opened({ form: 9 }, values).jobs, jobs);
+});
+
+test("a former volume counts as a job's only if a launch has named it", () => {
+  const ids = ['db.0.m5x2k1aa', 'db.0.snapshot', 'db.0.original', 'db.0.old'];
+  assert.deepEqual(ids.filter(isFormerVolumeId), ['db.0.m5x2k1aa']);
 });
 
 test('a migration does not hide a corrupted entry', () => {
@@ -129,12 +155,13 @@ test('backups and the registries in journals are migrated, too', () => {
   const instances = [{ index: 0, state: 'FAILED', message: 'Command exited with status 3' }];
   const registry = { agents: [], jobs: [{ job: jobOf('web', {}, { previous: PREVIOUS }), instances }] };
 
-  const { jobs } = restoreRegistry(migrateBackup({ registry, deletedJobs: DELETED }));
-  migrateJobs(jobs);
+  const restored = restoreRegistry(migrateBackup({ registry, deletedJobs: DELETED }));
+  migrateJobs(restored);
+  const { jobs } = restored;
   const web = jobs.jobs.get('web')!;
   assert.deepEqual(
     [jobs.lateAgents, web.versions.get(1), web.instances.get(0)!.exitCode],
-    [{ deleted: DELETED }, VERSION, 3],
+    [{ deleted: DELETED_BY_ID }, VERSION, 3],
   );
 
   const recovered = restoreRegistry(migrateEvent({ type: 'RegistryRecovered', registry }).registry);

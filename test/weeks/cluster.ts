@@ -132,16 +132,25 @@ export class Cluster {
     if (!response.ok) throw new Error(`etcd keeps its keys: ${await response.text()}`);
   }
 
-  startMaster(master: Machine): void {
-    const { access, shared, reregisterTimeout } = this.options;
+  startMaster(
+    master: Machine,
+    storage = [...this.storageFlags, `--history-dir=${this.options.shared.path}/history`],
+  ): void {
+    const { access, reregisterTimeout } = this.options;
     this.start(master, 'master', [
       ...MASTER_FLAGS,
       `--agent-reregister-timeout=${reregisterTimeout}`,
-      ...this.storageFlags,
-      `--history-dir=${shared.path}/history`,
+      ...storage,
       `--credentials=${access.fileOf('passwords')}`,
       `--acls=${access.fileOf('acls.json')}`,
     ]);
+  }
+
+  /** Starts the master of another cluster. */
+  startOtherMaster(): Machine {
+    const master = this.newMachine(5050);
+    this.startMaster(master, [`--work-dir=${master.directory}`]);
+    return master;
   }
 
   /** A machine with an empty disk, which is not in the cluster yet. */
@@ -158,12 +167,12 @@ export class Cluster {
     return agent;
   }
 
-  startAgent(agent: Machine): void {
+  startAgent(agent: Machine, otherMaster?: Machine): void {
     const { access, election } = this.options;
     this.start(agent, 'agent', [
       ...AGENT_FLAGS,
       `--resources=cpus:${AGENT_CPUS};mem:${agent.memoryMb};disk:100`,
-      `--master=${election ?? this.masters[0]!.address}`,
+      `--master=${otherMaster?.address ?? election ?? this.masters[0]!.address}`,
       `--work-dir=${agent.directory}/state`,
       `--runtime-dir=${agent.directory}/run`,
       `--credential=${access.fileOf(AGENT)}`,

@@ -17,7 +17,7 @@ import { settle } from './settle.js';
 import { succeed, type World } from './world.js';
 
 /** REQUIRES: the first backup of the play has no jobs. */
-async function loseJobs(world: World, kind: IgnoranceKind): Promise<void> {
+export async function loseJobs(world: World, kind: IgnoranceKind): Promise<void> {
   const { cluster, backups, model } = world;
 
   await stopMasters(world, 'SIGKILL');
@@ -39,7 +39,7 @@ async function submitOtherWork(world: World): Promise<void> {
 }
 
 /** Waits until the master lists the instances on all agents but this one. */
-function awaitListed(world: World, absent?: Machine): Promise<void> {
+export function awaitListed(world: World, absent?: Machine): Promise<void> {
   const { client, judge, model } = world;
 
   return judge.eventually('ignorance', async () => {

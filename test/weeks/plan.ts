@@ -19,6 +19,9 @@ export const OPERATOR_KINDS = [
 const MACHINE_KINDS = ['cut-agent', 'cut-most', 'cut-leader', 'clone', 'change-machine', 'wrong-clock'] as const;
 export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS, ...MACHINE_KINDS];
 
+/** They take long, so they have plays of their own, and are not among the pairs. */
+export const VOLUME_KINDS = ['keep-volumes', 'foreign-agent', 'two-volumes'] as const;
+
 /** Variants in which machines do not return. No step can follow one. */
 export const FINAL_KINDS = [
   'lose-agent-for-good',
@@ -35,7 +38,7 @@ export const FINAL_KINDS = [
 /** The registry loses all jobs. No step can follow one of these, either. */
 export const IGNORANCE_KINDS = ['empty-registry', 'empty-backup'] as const;
 
-export type Kind = (typeof KINDS)[number];
+export type Kind = (typeof KINDS | typeof VOLUME_KINDS)[number];
 export type FinalKind = (typeof FINAL_KINDS)[number];
 export type IgnoranceKind = (typeof IGNORANCE_KINDS)[number];
 
@@ -62,7 +65,7 @@ export function formatSteps(steps: readonly Step[]): string {
 
 export function parseStep(text: string): Step {
   const [, name, seed = '0'] = /^([a-z-]+)(?::(\d+))?$/.exec(text) ?? [];
-  const kinds = [...KINDS, ...FINAL_KINDS, ...IGNORANCE_KINDS];
+  const kinds = [...KINDS, ...VOLUME_KINDS, ...FINAL_KINDS, ...IGNORANCE_KINDS];
   const kind = kinds.find((one) => one === name);
   if (kind === undefined) throw new Error(`"${text}" is not KIND or KIND:SEED; the kinds are ${kinds.join(', ')}`);
 
@@ -125,6 +128,12 @@ export function ignorancePlan(seed: number): Step[][] {
   ]);
 }
 
+/** Volumes that are made under a wrong clock meet a foreign agent, a reused name, a restore and a lost registry. */
+export function volumePlan(seed: number): Step[][] {
+  const kinds: Kind[] = ['backup', 'wrong-clock', 'deploy', 'foreign-agent', 'keep-volumes', 'restore', 'two-volumes'];
+  return [withSeeds(new Random(seed), kinds)];
+}
+
 /** Two plays for each final step: the odd seed loses the machine of PostgreSQL, and the even one spares it. */
 export function forGoodPlan(seed: number): Step[][] {
   const random = new Random(seed);
@@ -134,6 +143,7 @@ export function forGoodPlan(seed: number): Step[][] {
 /** The ordered pairs in the first `played` steps. Those that only the former release has seen do not count. */
 export function pairsIn(steps: readonly Step[], played = steps.length): string[] {
   const upgrade = steps.findIndex(({ kind }) => kind === 'upgrade');
-  const counted = steps.slice(Math.max(0, upgrade - 1), played).filter(({ kind }) => !isFinal(kind));
-  return counted.slice(1).map(({ kind }, i) => `${counted[i]!.kind} ${kind}`);
+  const counted = steps.slice(Math.max(0, upgrade - 1), played);
+  const pairs = counted.slice(1).map(({ kind }, i) => [counted[i]!.kind, kind]);
+  return pairs.filter((pair) => pair.every((kind) => KINDS.some((one) => one === kind))).map((pair) => pair.join(' '));
 }

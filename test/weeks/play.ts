@@ -14,6 +14,7 @@ import { Random } from './random.js';
 import { poweredAgents, registered, startLeader } from './servers.js';
 import { formerRevisions, listedServices, rollBackTo, SERVICE_STEPS } from './service-steps.js';
 import { settle, settleService } from './settle.js';
+import { VOLUME_STEPS } from './volume-steps.js';
 import { type Action, type Condition, createWorld, type PlayOptions, type World } from './world.js';
 import { MACHINE_STEPS } from './machine-steps.js';
 import { NETWORK_STEPS } from './network-steps.js';
@@ -33,6 +34,7 @@ const ACTIONS: Record<Kind, Action> = {
   ...FAULT_STEPS,
   ...NETWORK_STEPS,
   ...MACHINE_STEPS,
+  ...VOLUME_STEPS,
 };
 const WITNESS_INTERVAL_MS = 100;
 
@@ -42,7 +44,8 @@ function isHurried(world: World, step: Step, next: Step | undefined): boolean {
   if (!world.isUpgraded) return next.kind === 'upgrade';
 
   // The model must know which state a backup has, and which one a restore or a user changes.
-  const needsKnownState = next.kind in SERVICE_STEPS || next.kind === 'backup' || next.kind === 'restore';
+  const needsKnownState =
+    next.kind in SERVICE_STEPS || next.kind in VOLUME_STEPS || next.kind === 'backup' || next.kind === 'restore';
   return !needsKnownState && new Random(`hurry ${step.seed}`).oneIn(2);
 }
 

@@ -18,6 +18,7 @@ import {
   parseSteps,
   shortPlan,
   type Step,
+  volumePlan,
 } from './plan.js';
 import type { Outcome } from './play.js';
 import { postgresPrograms } from './postgres.js';
@@ -78,7 +79,7 @@ function choosePlan(): Step[][] {
   if (positionals.length > 0) return [parseSteps(positionals)];
   if (flags['for-good']) return forGoodPlan(seed);
 
-  return [...(flags['all-pairs'] ? allPairsPlan(seed) : shortPlan(seed)), ...ignorancePlan(seed)];
+  return [...(flags['all-pairs'] ? allPairsPlan(seed) : shortPlan(seed)), ...ignorancePlan(seed), ...volumePlan(seed)];
 }
 
 async function sideBySide<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {

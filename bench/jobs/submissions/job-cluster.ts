@@ -7,14 +7,15 @@ import type { ControllerEffect, ControllerEvent, JobCall, WebhookResult } from '
 import { createController } from '../../../src/jobs/core/create.js';
 import { addNote } from '../../../src/jobs/core/restore/evidence.js';
 import type { JobNote } from '../../../src/jobs/core/restore/notes.js';
+import { watchVolumes } from '../../../src/jobs/core/volumes/named-volumes.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
-import { createFindings } from '../../../src/jobs/core/restore/findings.js';
-import { RollbackWatch } from '../../../src/jobs/core/restore/rollback.js';
+import { createFindings, type Findings } from '../../../src/jobs/core/restore/findings.js';
+import { type PresentJobs, RollbackWatch } from '../../../src/jobs/core/restore/rollback.js';
 import type { ControllerState } from '../../../src/jobs/core/state.js';
 import { nameSalt } from '../../../src/base/mix32.js';
 import type { MasterState } from '../../../src/master/core/state.js';
-import type { StoredNotification } from '../../../src/protocol/stored/jobs.js';
+import type { StoredNotification, StoredRestore } from '../../../src/protocol/stored/jobs.js';
 import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import { timeZones } from '../../../src/platform/runner/time-zones.js';
 import { type ClusterOptions, processOptions } from '../../../src/sim/cluster/cluster-options.js';
@@ -73,7 +74,13 @@ function startJobController(
   const { jobs } = registry;
   const { nowMs } = common.world;
   const seed = nameSalt(`${common.name} ${nowMs}`);
-  let findings = createFindings(jobs);
+  const present: PresentJobs = {
+    find: (job) => process.state.jobs.get(job),
+    lastNumber: () => process.state.numbering.last,
+    leaderships: () => process.state.numbering.leaderships,
+  };
+  let findings = createFindings(jobs, present);
+  const restoreOf = ({ restoredMs, generation }: Findings): StoredRestore => ({ atMs: restoredMs, generation });
   let isUnsettled = false;
   const beginCatchUp = (): void => {
     isUnsettled = true;
@@ -81,15 +88,12 @@ function startJobController(
   };
   if (findings?.isSettled === false) beginCatchUp();
 
-  const rollback: RollbackWatch = new RollbackWatch(masterState, registry, findings, {
-    find: (job) => process.state.jobs.get(job),
-    lastNumber: () => process.state.numbering.last,
-  });
+  const rollback: RollbackWatch = new RollbackWatch(masterState, registry, findings, present);
   const listAgents = watchAgents(masterState, () => findings);
   const reportAgents = (isForced: boolean): void => {
     if (rollback.check() !== findings) {
       findings = rollback.check();
-      registrar.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: findings!.restoredMs } }], () => undefined);
+      registrar.store([{ type: 'SET_JOB_RESTORE', restore: restoreOf(findings!) }], () => undefined);
       beginCatchUp();
     }
 
@@ -101,7 +105,7 @@ function startJobController(
     if (isUnsettled && findings!.isSettled) {
       isUnsettled = false;
       registrar.store(
-        [{ type: 'SET_JOB_RESTORE', restore: { atMs: findings!.restoredMs, settled: true } }],
+        [{ type: 'SET_JOB_RESTORE', restore: { ...restoreOf(findings!), settled: true } }],
         () => undefined,
       );
     }
@@ -122,6 +126,7 @@ function startJobController(
       registry: jobs,
       findings,
       rollback,
+      volumes: watchVolumes(masterState),
     }),
     perform: (effect, self) => {
       if (effect.type === 'AnswerJobCall') answered(effect);

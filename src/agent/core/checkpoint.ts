@@ -5,7 +5,7 @@
  *     agent.info, lineage, cluster                        resources.info, resources.target, drain_config, boot_id
  *     resources.changes/N                                 (changes since resources.info was written)
  *     frameworks/F/framework.info
- *     operations/U
+ *     operations/U                                        volume_uses/V
  *     runs/C/executor.info                                runs/C/forked.pid
  *     runs/C/tasks/T/task.info                            runs/C/tasks/T/updates/N, runs/C/tasks/T/acks/N
  *
@@ -32,6 +32,7 @@ export const KEYS = {
   drain: 'drain_config',
   frameworks: 'frameworks/',
   operations: 'operations/',
+  volumeUses: 'volume_uses/',
   runs: 'runs/',
 } as const;
 

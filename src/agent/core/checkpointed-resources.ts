@@ -10,6 +10,7 @@ import type { Resources } from '../../resources/resources.js';
 import { checkpoint, KEYS, resourceChangeKey } from './checkpoint.js';
 import type { Effects } from './events.js';
 import type { AgentState } from './state.js';
+import { pruneVolumeUses } from './volume-uses.js';
 
 /** Lists up to this length are always written whole. */
 export const SHORT_LIST = 100;
@@ -17,6 +18,7 @@ export const SHORT_LIST = 100;
 /** Checkpoints the list after a change. `before` is the former one. */
 export function checkpointResourceList(state: AgentState, before: Resources, effects: Effects): void {
   const now = state.checkpointedResources;
+  pruneVolumeUses(state, effects);
   if (now.lots.length > SHORT_LIST && state.resourceChanges < now.lots.length) {
     const removed = resourcesToMessages(before.minus(now));
     const added = resourcesToMessages(now.minus(before));

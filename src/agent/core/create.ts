@@ -37,6 +37,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
       isRenamed: false,
       conflict: null,
     },
+    volumeUses: new Map(),
     master: null,
     masterSinceMs: 0,
     masterLink: null,

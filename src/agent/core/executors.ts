@@ -22,6 +22,7 @@ import { type AgentState, droppedState, endsWithAgent, type Executor, hasUnfinis
 import { markLaunched } from './task-records.js';
 import { executorUpdate, updateByAgent } from './task-status.js';
 import { taskToRun } from './task-users.js';
+import { noteVolumeUses } from './volume-uses.js';
 
 /** An executor subscribes or resubscribes. */
 export function subscribe(
@@ -110,6 +111,7 @@ export function deliver(state: AgentState, executor: Executor, effects: Effects)
       { type: 'LAUNCH', task: taskToRun(state.config, executor.framework.info, task.info) },
       effects,
     );
+    noteVolumeUses(state, task, effects);
     markDelivered(task, effects);
   }
   for (const group of executor.queuedGroups) {

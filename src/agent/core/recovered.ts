@@ -3,6 +3,7 @@
  * reported; the caller decides whether to continue.
  */
 import type { AgentOperation } from '../../protocol/messages/agent.js';
+import type { VolumeUse } from '../../protocol/messages/volume-use.js';
 import type { CheckpointOf, CheckpointRecord, CheckpointType } from '../../protocol/stored/checkpoint.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
@@ -49,6 +50,7 @@ export interface RecoveredAgent {
   /** Absent in work directories of versions before 0.4.0. */
   readonly tokens?: CheckpointOf<'LINEAGE'>;
   readonly clusterId?: string;
+  readonly volumeUses?: readonly VolumeUse[];
   readonly resources: readonly Resource[];
   /** Changes of `resources`, oldest first. */
   readonly resourceChanges: readonly CheckpointOf<'RESOURCES_CHANGE'>[];
@@ -79,6 +81,7 @@ interface Draft {
   readonly frameworks: Map<string, FrameworkInfo>;
   readonly runs: Map<string, RunDraft>;
   readonly operations: AgentOperation[];
+  readonly volumeUses: VolumeUse[];
   readonly errors: string[];
 }
 
@@ -91,6 +94,7 @@ export function recoverAgent(entries: Iterable<CheckpointEntry>, unreadable: rea
     frameworks: new Map(),
     runs: new Map(),
     operations: [],
+    volumeUses: [],
     errors,
   };
   for (const [key, record] of entries) if (!sort(draft, key, record)) draft.errors.push(`${key}: unexpected record`);
@@ -104,6 +108,7 @@ export function recoverAgent(entries: Iterable<CheckpointEntry>, unreadable: rea
     bootId: only(draft, KEYS.boot, 'BOOT')?.bootId ?? null,
     ...(tokens === null ? {} : { tokens }),
     ...(cluster === null ? {} : { clusterId: cluster.clusterId }),
+    ...(draft.volumeUses.length === 0 ? {} : { volumeUses: draft.volumeUses }),
     resources: resources?.resources ?? [],
     resourceChanges: changesOf(draft),
     drainConfig: only(draft, KEYS.drain, 'DRAIN')?.config ?? null,
@@ -145,6 +150,11 @@ function sort(draft: Draft, key: string, record: CheckpointRecord): boolean {
   if (kind === 'resources.changes') {
     if (record.type !== 'RESOURCES_CHANGE') return false;
     draft.resourceChanges.set(key, record);
+    return true;
+  }
+  if (kind === 'volume_uses') {
+    if (record.type !== 'VOLUME_USE') return false;
+    draft.volumeUses.push(record.use);
     return true;
   }
   if (kind === 'frameworks') {

@@ -38,6 +38,7 @@ export function restoreRun(state: AgentState, recovered: RecoveredAgent): void {
   // After a corrupted change, later ones may be left: the next change writes the whole list.
   state.resourceChanges = recovered.errors.length === 0 ? recovered.resourceChanges.length : Infinity;
   restoreIdentity(state, recovered);
+  for (const use of recovered.volumeUses ?? []) state.volumeUses.set(use.volumeId, use);
   if (state.info.id === undefined || state.info.id !== recovered.agentInfo?.id) return;
 
   state.identity.isRenamed = state.info.hostname !== recovered.agentInfo.hostname;

@@ -27,6 +27,7 @@ import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
 import { countPing, joinCluster, noteConflict, renewToken, renounceId, tokenAccepted } from './identity.js';
+import { noteFormerUses } from './volume-uses.js';
 
 /** The longest pause after a failed connection, unless the first backoff is longer. */
 const RECONNECT_MS = 5000;
@@ -159,6 +160,7 @@ function registration(state: AgentState): AgentCall {
     resourceVersion,
     lineage: state.identity.lineage,
     clusterId: state.identity.clusterId,
+    ...(state.volumeUses.size === 0 ? {} : { volumeUses: [...state.volumeUses.values()] }),
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
     ...(config.confines ? { confines: true } : {}),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
@@ -259,6 +261,7 @@ function run(
   state.hasAllTasks = true;
   checkpointAgent(state, effects);
   joinCluster(state, message.clusterId, effects);
+  noteFormerUses(state, effects);
   tokenAccepted(state, message.type === 'AGENT_REGISTERED', effects);
   state.pingTimeoutMs = message.totalPingTimeoutSeconds * 1000;
   log(effects, 'info', message.type === 'AGENT_REGISTERED' ? 'registered' : 're-registered', {

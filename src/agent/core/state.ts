@@ -11,6 +11,7 @@ import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { RestartCounts } from '../../protocol/messages/restart-label.js';
+import type { VolumeUse } from '../../protocol/messages/volume-use.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
   ExecutorInfo,
@@ -218,6 +219,8 @@ export interface AgentState {
   /** Has an id after the registration. */
   info: AgentInfo;
   readonly identity: Identity;
+  /** By the id of the volume. */
+  readonly volumeUses: Map<string, VolumeUse>;
   /** Address of the leading master. */
   master: string | null;
   /** When the current master, or its absence, was detected. */

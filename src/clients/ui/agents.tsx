@@ -44,7 +44,16 @@ function agentLink(agent: Absent): JSX.Element {
   return <a href={link(['agents', agent.id])}>{nameOrId(agent)}</a>;
 }
 
-function Conflict({ of: { id, hostname, ip } }: { readonly of: AgentConflictJson }): JSX.Element {
+function Conflict({ of }: { readonly of: AgentConflictJson }): JSX.Element {
+  const { id, hostname, ip } = of;
+  if (of.other_cluster !== undefined) {
+    return (
+      <p class="notice">
+        {hostname} ({ip}) has tasks or volumes of another cluster. <code>mete agents</code> shows how to clear it, or to
+        bring it in.
+      </p>
+    );
+  }
   return (
     <p class="notice">
       {hostname} ({ip}) has another copy of the work directory of <a href={link(['agents', id])}>an agent</a>. Decide

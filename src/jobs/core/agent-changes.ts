@@ -20,6 +20,7 @@ import { checkVolumes } from './volumes.js';
 import { checkSilentTasks } from './silent-tasks.js';
 import { taskUnreachable } from './statuses.js';
 import { isService } from './policies.js';
+import { reviewVolumes } from './volumes/review.js';
 
 export function agentsChanged(state: ControllerState, list: AgentList, effects: ControllerEffects): void {
   reconcileReturned(state, list, effects);
@@ -44,6 +45,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
     expireLostRun(state, job, effects);
     endTasksOfGoneAgents(state, job, list.gone, effects);
     if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
+    reviewVolumes(state, job, effects);
 
     if (job.stored.spec.everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);
     continueUpdateSoon(state, job, effects);

@@ -23,13 +23,13 @@ import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
 import { hasIndex, isBatch, isLost, isOutdated, isService } from './policies.js';
 import { describeAgain } from './restore/lost-jobs.js';
-import { otherSizeText } from './restore/unadopted.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf, roleOf } from './state.js';
 import { announceLimit, keepFormerLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
+import { keptVolumeRefusal } from './volumes/calls.js';
 
 interface Plan {
   readonly step: ApplyStep;
@@ -160,8 +160,9 @@ function planFor(state: ControllerState, call: Submission, submitted: JobSpec): 
   if ((expectedVersion(call, name) ?? version) !== version) {
     return conflict(`job ${name} has changed in the meantime; apply the file again`);
   }
-  const otherSize = job === undefined || isLost(job.stored.spec) ? otherSizeText(state, given) : '';
-  if (otherSize !== '') return badRequest(otherSize);
+  const hasVolumes = job?.stored.volumes !== undefined && !isLost(job.stored.spec);
+  const misfit = hasVolumes ? null : keptVolumeRefusal(state, given);
+  if (misfit !== null) return misfit;
 
   const hasCount = (given.count ?? given.indices) !== undefined || given.everyAgent === true;
   const created: Plan = { step: 'create', spec: given, hasCount, isStopped: suspend === true };
@@ -174,8 +175,10 @@ function planFor(state: ControllerState, call: Submission, submitted: JobSpec): 
   }
 
   const before = latestSpecOf(job);
-  if (job.stored.volumes !== undefined && (before.volume?.size !== given.volume?.size || before.role !== given.role)) {
-    return badRequest(`job ${name} has volumes, so its role and volume.size are fixed; delete it to change them`);
+  if (hasVolumes && (before.volume?.size !== given.volume?.size || before.role !== given.role)) {
+    return badRequest(
+      `job ${name} has volumes, so its role and volume.size are fixed; to change them, copy its data to a job of another name, or give it up with mete delete --volumes ${name}`,
+    );
   }
   if (call.type === 'CREATE') {
     if (isOver(job)) return created;

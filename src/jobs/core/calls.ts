@@ -19,7 +19,6 @@ import { recreateJob, removeJob, stopJob } from './lifecycle.js';
 import { isBatch, isLost, isOutdated, isService } from './policies.js';
 import { noteDeletion } from './restore/deletions.js';
 import { noteSoon } from './restore/take-notes.js';
-import { outdatedText } from './restore/unadopted.js';
 import { retryOf } from './retry.js';
 import { reopenRun, runIfDue, startRun } from './schedule.js';
 import {
@@ -32,12 +31,16 @@ import {
   type Job,
   lastRunOf,
   latestSpecOf,
+  noteChanged,
 } from './state.js';
 import { continueUpdateSoon, rollBack, startUpdate } from './update.js';
 import { changeSpec, isCompatible, previousOf, restoredSpec } from './versions.js';
+import { useVolumes } from './volumes/calls.js';
+import { outdatedText } from './volumes/later-versions.js';
+import { rivalsText } from './volumes/texts.js';
 
 /** The calls that need no description. */
-const ENDING_CALLS: readonly Change['type'][] = ['STOP', 'CANCEL', 'SIGNAL', 'REMOVE'];
+const ENDING_CALLS: readonly Change['type'][] = ['STOP', 'CANCEL', 'SIGNAL', 'REMOVE', 'USE_VOLUMES'];
 
 export function handleCall(state: ControllerState, event: JobCalled, effects: ControllerEffects): void {
   const { request, call, credential } = event;
@@ -51,8 +54,13 @@ export function handleCall(state: ControllerState, event: JobCalled, effects: Co
   const isSigned = isSubmission(call) ? !isDryRun(call) : credential !== undefined;
   const signed = isSigned ? names.flatMap((each) => state.jobs.get(each) ?? []) : [];
 
+  const unchanged = new Set(outcome.filter(({ action }) => action === 'unchanged').map((one) => one.name));
+  const isChanged = ({ stored }: Job): boolean => !unchanged.has(stored.spec.name);
+
   // As in `submit`, a loop statement would slow down the calls after a large file.
   signed.filter((job) => job.stored.credential !== credential).forEach((job) => amend(state, job, { credential }));
+  const changed = isSubmission(call) ? signed.filter(isChanged) : names.flatMap((each) => state.jobs.get(each) ?? []);
+  if (call.type !== 'USE_VOLUMES') changed.forEach((job) => noteChanged(state, job));
   state.continuations.push({ type: 'answer', request, name, applied: outcome });
 }
 
@@ -92,6 +100,8 @@ export function change(state: ControllerState, call: Change, effects: Controller
       return retry(state, job, effects);
     case 'ROLLBACK':
       return revert(state, job, call, effects);
+    case 'USE_VOLUMES':
+      return useVolumes(state, job, call.ids, effects);
     case 'REMOVE':
       return remove(state, job, call.volumes === true, call.makesRoom !== true);
   }
@@ -190,6 +200,7 @@ function revert(
 function restart(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, pending, revision, stopped } = job.stored;
   if (isOutdated(spec)) return conflict(`job ${spec.name}: ${outdatedText(spec.name)}`);
+  if (job.stored.rivalVolumes !== undefined) return conflict(`job ${spec.name}: ${rivalsText(state, job)}`);
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; restart it when it has ended`);
   if (stopped !== true && isBetweenRuns(job)) startRun(state, job, null);
   else if (stopped !== true && isService(spec) && !job.isHeld) {

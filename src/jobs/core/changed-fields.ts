@@ -2,7 +2,7 @@
 import { cached } from '../../base/cached.js';
 import { setOwn } from '../../base/fields.js';
 import { nameSalt } from '../../base/mix32.js';
-import { LIVE_FIELDS } from '../../protocol/live-fields.js';
+import { LIVE_FIELDS, withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { labelValue } from '../../protocol/messages/preemption-labels.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
@@ -18,6 +18,17 @@ const specHashOf = cached((spec: JobSpec): string => {
   const names = (Object.keys(spec) as (keyof JobSpec)[]).filter((name) => spec[name] !== undefined && isFixed(name));
   return nameSalt(canonical(names.sort().map((name) => [name, valueOf(spec, name)]))).toString(36);
 });
+
+/** Resources, placement and health checks, which do not change what a program writes to its volume. */
+const SURROUNDINGS: readonly (keyof JobSpec)[] = [
+  ...(['resources', 'specificResources', 'gpuModel', 'exclusive', 'allMemory'] as const),
+  ...(['constraints', 'anyOf', 'noneOf', 'near', 'maxPerAgent', 'preemptible', 'minRuntime'] as const),
+  ...(['health', 'imageHealthCheck'] as const),
+];
+
+export const programHashOf = cached((spec: JobSpec): string =>
+  specHashOf(withChanges(spec, Object.fromEntries(SURROUNDINGS.map((name) => [name, null])))),
+);
 
 /** Null for a job that is named after its number: other work would have another name. */
 export function workHashOf(spec: JobSpec): string | null {

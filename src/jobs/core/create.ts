@@ -27,6 +27,7 @@ import { recoverTrailers } from './ranges.js';
 import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
 import { recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
+import { NO_VOLUMES } from './volumes/named-volumes.js';
 
 export interface ControllerOptions {
   /** The principal of the jobs; null without authentication. */
@@ -39,6 +40,8 @@ export interface ControllerOptions {
   readonly mayManage?: ControllerState['mayManage'];
   readonly findings?: ControllerState['findings'];
   readonly rollback?: ControllerState['rollback'];
+  /** Absent: agents have none. */
+  readonly volumes?: ControllerState['volumes'];
   /** Absent: it is the only controller. */
   readonly numbering?: Numbering;
   /** The address in `ConnectMaster`, and for the drivers of modules. */
@@ -78,6 +81,10 @@ export function createController(options: ControllerOptions): ControllerState {
   const entries = [...registry.jobs.values()].filter(({ job }) => (job.principal ?? null) === principal);
   const state: ControllerState = {
     seed,
+    // The seed has only 32 bits.
+    leadership: seed.toString(36) + Math.floor(nowMs).toString(36),
+    unstoredLaunch: 0,
+    volumes: options.volumes ?? NO_VOLUMES,
     master,
     timeZones,
     user,
@@ -96,6 +103,7 @@ export function createController(options: ControllerOptions): ControllerState {
     byNumber: new Map(),
     numbering: options.numbering ?? {
       last: registry.lastNumber,
+      leaderships: new Map(registry.leaderships),
       isNameTaken: (name) => state.jobs.has(name),
       isNumberTaken: (number) => state.byNumber.has(number),
     },

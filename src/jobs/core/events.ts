@@ -66,6 +66,8 @@ export type Change =
       readonly by?: string;
       readonly takesOver?: boolean;
     }
+  /** Chooses the volumes of some indices. */
+  | { readonly type: 'USE_VOLUMES'; readonly name: string; readonly ids: readonly string[] }
   /** Removes a job that has no tasks. One with volumes needs `volumes`; they stay on their agents. */
   | {
       readonly type: 'REMOVE';

@@ -19,6 +19,7 @@ import { hasHealth, isBound, isService } from './policies.js';
 import { withRange } from './ranges.js';
 import { withholdsVolumes } from './restore/first-volumes.js';
 import { addMark } from './restore/take-notes.js';
+import { addStamp } from './restore/task-stamp.js';
 import {
   type ControllerState,
   type Instance,
@@ -31,6 +32,7 @@ import {
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { roomForVolumes, shareWithVolume, withVolume } from './volumes.js';
 import { agentOfRequest, jobOfRequest } from '../../base/request-id.js';
+import { reviewVolumes } from './volumes/review.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;
@@ -38,6 +40,10 @@ const SIZE_PER_OFFER = 2 ** 23;
 
 function jobOf({ jobs }: ControllerState, { request = '' }: OfferMessage): Job | undefined {
   return jobs.get(jobOfRequest(request));
+}
+
+function stamped({ leadership, findings }: ControllerState, { stored }: Job, task: TaskInfo): TaskInfo {
+  return addStamp(task, stored, leadership, findings?.generation);
 }
 
 /** Uses or declines every offer. */
@@ -98,7 +104,7 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
   const tasks = ranks.map(({ instance, offer, share }) => {
     const env = variablesOf(instance.index);
     beginLaunch(state, instance, offer, share);
-    return taskOf(instance, share, state.master, offer.hostname, env);
+    return stamped(state, job, taskOf(instance, share, state.master, offer.hostname, env));
   });
   state.continuations.push({ type: 'launch-gang', offerIds: offers.map(({ id }) => id), tasks });
   return true;
@@ -145,6 +151,7 @@ function firstReady({ placement, instances, released }: Job, request: string): I
 }
 
 function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
+  reviewVolumes(state, job, effects);
   const { spec } = job.stored;
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
 
@@ -178,7 +185,7 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
     beginLaunch(state, instance, offer, share);
 
     const sibling: TaskInfo | null = isSameShare ? siblingTaskOf(instance, made!) : null;
-    const task: TaskInfo = sibling ?? taskOf(instance, share, state.master, offer.hostname);
+    const task: TaskInfo = sibling ?? stamped(state, job, taskOf(instance, share, state.master, offer.hostname));
     if (sibling === null) made = { instance, task };
     tasks.push(withVolume(state, instance, withRange(state, instance, task), share.disk));
   }
@@ -198,6 +205,8 @@ function beginLaunch(
   const { job, index } = instance;
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
+  state.unstoredLaunch = state.lastNumber;
+  state.numbering.leaderships.set(state.leadership, state.lastNumber);
   noteAbandonedTask(state, instance);
   const task = newTask(state, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
@@ -211,7 +220,7 @@ function beginLaunch(
   }
   setPhase(state, instance, 'storing', task);
 
-  const isNoted = isService(spec) ? spec.volume !== undefined : spec.requeue === false;
+  const isNoted = !isService(spec) && spec.requeue === false;
   if (isNoted) addMark(state, job, { type: 'launched', taskId: task.id, agentId: task.agentId });
   state.changedInstances.add(instance);
 }

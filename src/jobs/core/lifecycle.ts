@@ -16,7 +16,7 @@ import {
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
 import { noInstances, removeInstance } from './instances.js';
-import { takeNumbers } from './numbers.js';
+import { newJobId, takeNumbers } from './numbers.js';
 import { newPlacement } from './placement.js';
 import { beginMsOf, isLost, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
@@ -91,14 +91,20 @@ interface Identity {
 /** Keeps the tasks of a lost job running until the next job adopts them: an unreachable agent reports them late. */
 function awaitAdoption({ findings }: ControllerState, lost: Job): void {
   for (const { task } of lost.instances.values()) {
-    if (task !== null) findings?.decided.delete(task.id);
+    if (task === null) continue;
+
+    findings?.decided.delete(task.id);
+    findings?.predating.add(task.id);
   }
 }
 
 function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { number, key }: Identity): Job {
   const { nowMs, principal } = state;
   const former = state.jobs.get(spec.name);
-  const { revision = 0, version = 0, runs, notifications, inputs, volumes, credential } = former?.stored ?? {};
+  const { revision = 0, version = 0, runs, notifications, inputs, credential } = former?.stored ?? {};
+  // Other work may take the name of a lost job. It leaves the volumes on their agents.
+  const hasSameVolumes = former !== undefined && spec.volume !== undefined && spec.role === former.stored.spec.role;
+  const { volumes, rivalVolumes, outdatedVolumes } = hasSameVolumes ? former.stored : {};
   // The tasks of a lost job go on in the job that describes them.
   const isTakenBack = former !== undefined && isLost(former.stored.spec) && !isOver(former);
   if (isTakenBack) awaitAdoption(state, former);
@@ -107,11 +113,17 @@ function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { nu
   const owner = defined({ principal: principal ?? undefined, key });
   const times = { createdMs: nowMs, changedMs: nowMs };
   const job = addJob(state, { spec, ...owner, revision: revision + 1, version: version + 1, ...times });
+  const first = number ?? takeNumbers(state, numbersOf(spec));
+  const kept = number !== undefined || isTakenBack ? former?.stored : undefined;
   amend(state, job, {
-    number: number ?? takeNumbers(state, numbersOf(spec)),
+    id: kept?.id ?? newJobId(state, first),
+    formerLaunch: kept?.formerLaunch,
+    number: first,
     credential,
     notifications,
     volumes,
+    rivalVolumes,
+    outdatedVolumes,
     runs: spec.schedule === undefined ? undefined : runs,
     inputs: inputsFor(state, spec, inputs, keepsUsed),
   });

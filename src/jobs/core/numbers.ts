@@ -5,6 +5,8 @@
 
 export interface Numbering {
   last: number;
+  /** The last launch of each leadership, as the registry has it or is about to. */
+  readonly leaderships: Map<string, number>;
   /** Whether any principal has a job of this name, or is about to. */
   readonly isNameTaken: (name: string) => boolean;
   /** Whether any principal has a job whose first number this is. */
@@ -23,6 +25,11 @@ export function takeNumbers(state: { readonly numbering: Numbering; usedNumber: 
   state.numbering.last += count;
   state.usedNumber = state.numbering.last;
   return first;
+}
+
+/** No other job has this id, not even after the loss of the registry, since the id of a leadership is random. */
+export function newJobId({ leadership }: { readonly leadership: string }, number: number): string {
+  return `${leadership}-${number}`;
 }
 
 /** A restore skips so many numbers for jobs that have left no trace: ten arrays of the largest size. */

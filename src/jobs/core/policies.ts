@@ -55,7 +55,7 @@ export function isBatch(spec: JobSpec): boolean {
   return !isService(spec) && spec.schedule === undefined;
 }
 
-/** Only a restore holds a service: a later version has used its volumes (restore/later-versions.ts). */
+/** Only a restore holds a service: a later version has used its volumes (volumes/later-versions.ts). */
 export function isOutdated(spec: JobSpec): boolean {
   return spec.hold === true && isService(spec);
 }

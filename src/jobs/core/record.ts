@@ -47,6 +47,20 @@ export function recordOf(instance: Instance): StoredInstance {
   return stored;
 }
 
+/** The tasks of a forgotten leadership count as lost ones, which jobs adopt. */
+const MAX_LEADERSHIPS = 10_000;
+
+function takeLeadership(state: ControllerState): JobOperation[] {
+  const { leadership: id, unstoredLaunch: lastLaunch, numbering } = state;
+  state.unstoredLaunch = 0;
+  const own: JobOperation = { type: 'SET_LEADERSHIP', id, lastLaunch };
+  if (numbering.leaderships.size <= MAX_LEADERSHIPS) return [own];
+
+  const [oldest] = [...numbering.leaderships].reduce((a, b) => (b[1] < a[1] ? b : a));
+  numbering.leaderships.delete(oldest);
+  return [{ type: 'SET_LEADERSHIP', id: oldest }, own];
+}
+
 /** Collects the changes since the last write. */
 function takeOperations(state: ControllerState): JobOperation[] {
   const { changedJobs, removedJobs, changedInstances, principal, driver } = state;
@@ -59,6 +73,7 @@ function takeOperations(state: ControllerState): JobOperation[] {
   }
   if (state.usedNumber > 0) operations.push({ type: 'USE_JOB_NUMBERS', last: state.usedNumber });
   state.usedNumber = 0;
+  if (state.unstoredLaunch > 0) operations.push(...takeLeadership(state));
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
   for (const job of changedJobs) {
     const { stored, versions, storedVersions } = job;

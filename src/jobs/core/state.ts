@@ -27,6 +27,7 @@ import { countOf, hasIndex, indicesOf, isLost } from './policies.js';
 import { printRequestId } from '../../base/request-id.js';
 import type { Findings } from './restore/findings.js';
 import type { Mark } from './restore/notes.js';
+import type { NamedVolumes } from './volumes/named-volumes.js';
 
 /** The task of an instance, until it has ended or is given up. */
 export interface InstanceTask {
@@ -170,6 +171,10 @@ export interface Job {
   crash: { readonly text: string; readonly atMs: number } | null;
   /** Indices that were found on an agent that violates the constraints; they may have moved since. */
   misplaced?: Set<number>;
+  /** Why an index cannot take its kept volume yet (volumes/review.ts). */
+  awaitedVolume?: string | undefined;
+  /** A user has changed it under this leader. */
+  isChanged?: true;
   /** Failed attempts to deliver its first notification. */
   attempts: number;
   /** Its first notification is being delivered. */
@@ -186,6 +191,11 @@ export interface RemovedJob extends Job {
 
 export interface ControllerState {
   readonly seed: number;
+  /** The random id of this controller, which lasts as long as its master leads. */
+  readonly leadership: string;
+  /** The number of its last launch, until that is in a write; else 0. */
+  unstoredLaunch: number;
+  readonly volumes: NamedVolumes;
   /** The address in `ConnectMaster`. */
   readonly master: string;
   readonly timeZones: TimeZones;
@@ -373,6 +383,12 @@ export function amend(
   state.changedDemand.add(job);
 }
 
+/** Records that a user's change is later than the last restore. */
+export function noteChanged(state: ControllerState, job: Job): void {
+  job.isChanged = true;
+  if (state.findings !== null) amend(state, job, { generation: state.findings.generation });
+}
+
 export function setHeld(state: ControllerState, job: Job, isHeld: boolean): void {
   if (job.isHeld !== isHeld) amend(state, job, { held: isHeld || undefined });
   job.isHeld = isHeld;
@@ -414,7 +430,8 @@ export function isOver(job: Job): boolean {
 }
 
 export function isStartable({ refusal, isEarly, awaitsAgents, stored }: Job): boolean {
-  return refusal === '' && !isEarly && !awaitsAgents && stored.spec.hold !== true && !isLost(stored.spec);
+  const isHeld = stored.spec.hold === true || stored.rivalVolumes !== undefined;
+  return refusal === '' && !isEarly && !awaitsAgents && !isHeld && !isLost(stored.spec);
 }
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */

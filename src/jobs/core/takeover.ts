@@ -75,8 +75,8 @@ export function planTakeover(
   for (const job of [...to.jobs.values(), ...foreign.map((one) => one.job)]) {
     registry.jobs.set(job.stored.spec.name, entryFor(job, to.principal, undefined));
   }
-  const { principal, user, master, timeZones, seed, nowMs } = to;
-  const copy = createController({ principal, user, master, timeZones, seed, nowMs, registry });
+  const { principal, user, master, timeZones, seed, nowMs, volumes, mayManage } = to;
+  const copy = createController({ principal, user, master, timeZones, seed, nowMs, volumes, mayManage, registry });
   return isSubmission(call) ? submit(copy, call, []) : (change(copy, call, []) ?? []);
 }
 

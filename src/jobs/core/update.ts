@@ -192,7 +192,8 @@ function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
 
 /** The next step of an update. */
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
-  if (!state.updating.has(job) || job.awaitsAgents || isOutdated(job.stored.spec)) return;
+  const isHeld = isOutdated(job.stored.spec) || job.stored.rivalVolumes !== undefined;
+  if (!state.updating.has(job) || job.awaitsAgents || isHeld) return;
   const { spec, stopped, onTrial } = job.stored;
   const dead = deadInstances(state, job);
   const count = wantedCount(job) - dead.size;

@@ -26,8 +26,7 @@ import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import { withheldVolumeText } from './restore/first-volumes.js';
-import { listedVolumes } from './restore/own-volumes.js';
-import { keptSizeText, outdatedText, unadoptedText } from './restore/unadopted.js';
+import { unadoptedText } from './restore/unadopted.js';
 import { retryOf } from './retry.js';
 import {
   type ControllerState,
@@ -43,6 +42,8 @@ import { unreportedStops } from './stops.js';
 import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
 import { idOf } from './volumes.js';
+import { outdatedText } from './volumes/later-versions.js';
+import { keptSizeText, rivalsText, unusedVolumesText } from './volumes/texts.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
   blocked: 'WAITING',
@@ -152,7 +153,13 @@ export function isRefused({ timeZones, rejection }: ControllerState, { refusal, 
     ? isOutdated(spec) || isLost(spec)
     : spec.hold === true && message !== undefined;
 
-  return isHeldByRestore || refusal !== '' || rejection !== '' || timeZones(spec.timezone ?? 'UTC') === null;
+  return (
+    isHeldByRestore ||
+    stored.rivalVolumes !== undefined ||
+    refusal !== '' ||
+    rejection !== '' ||
+    timeZones(spec.timezone ?? 'UTC') === null
+  );
 }
 
 /** What keeps the whole job from starting instances; null if nothing does. */
@@ -161,6 +168,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
   if (job.stored.stopped === true && unreportedStops(job).length > 0) {
     return 'its stop is pending: it may run on an agent that has not reported since the restore';
   }
+  if (job.stored.rivalVolumes !== undefined) return rivalsText(state, job);
   if (isLost(job.stored.spec)) {
     const hint = isOver(job) ? failureIn(job) : 'it starts no instance until it is submitted again';
     return `a restore has lost its description${hint === '' ? '' : `; ${hint}`}`;
@@ -183,7 +191,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
 
 /** What the owner of a job must look into, although the job may run. */
 export function noticeOf(state: ControllerState, job: Job): string {
-  const texts = [unadoptedText(state, job), keptSizeText(state, job)];
+  const texts = [unadoptedText(state, job), unusedVolumesText(state, job), keptSizeText(job)];
   return texts.filter((text) => text !== '').join('; ');
 }
 
@@ -361,7 +369,8 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
     instances_total: instances.size,
     runs: (stored.runs ?? []).map(viewRun),
     versions: viewVersions(job),
-    volumes: listedVolumes(state, job).map(viewVolume),
+    volumes: (stored.volumes ?? []).map(viewVolume),
+    ...(stored.rivalVolumes === undefined ? {} : { rival_volumes: stored.rivalVolumes.map(viewVolume) }),
     range_obstacle: rangeObstacleOf(stored.spec),
     range_size: job.rangeSize ?? 1,
     retry_count: retryOf(job).count,
@@ -370,6 +379,8 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
 
 /** The healthy instances, and the silent ones of an outage. A new leader knows them at once, from the registry. */
 export function viewService({ stored, instances }: Job): ServiceView {
+  if (stored.rivalVolumes !== undefined) return { name: stored.spec.name, instances: [] };
+
   const listed = [...instances.values()].flatMap(({ index, task, silent }) => {
     if (task?.isHealthy === true && task.address !== null) {
       return [{ index, task_id: task.id, ...task.address, agent_id: task.agentId }];

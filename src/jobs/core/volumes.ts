@@ -8,7 +8,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { OperationMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
-import type { StoredVolume } from '../../protocol/stored/jobs.js';
+import type { StoredJob, StoredVolume } from '../../protocol/stored/jobs.js';
 import { scalarLot } from '../../resources/lot.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { Resources } from '../../resources/resources.js';
@@ -21,9 +21,27 @@ import { notify } from './notify.js';
 import type { Launch } from './placement.js';
 import { isService, volumeMbOf, volumeNameOf } from './policies.js';
 import { amend, type ControllerState, homeOf, hostOf, type Instance, type Job, volumeOf } from './state.js';
+import { withVolumeLabels } from './volumes/labels.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
+}
+
+/** A job remembers so many volumes that users have given up. */
+const MAX_OUTDATED = 1000;
+
+/** The outdated volumes of a job with some more; undefined if there are none. */
+export function withOutdated({ outdatedVolumes = [] }: StoredJob, ids: readonly string[]): string[] | undefined {
+  const all = [...new Set([...outdatedVolumes, ...ids])].slice(-MAX_OUTDATED);
+  return all.length === 0 ? undefined : all;
+}
+
+/** Records the volumes of a job. Its waiting instances then ask for their agents. */
+export function setVolumes(state: ControllerState, job: Job, volumes: StoredVolume[]): void {
+  amend(state, job, { volumes: volumes.length === 0 ? undefined : volumes });
+  // An agent may have been excluded while its volume was not confirmed.
+  job.placement.excluded.clear();
+  for (const instance of job.instances.values()) updateRequest(state, instance);
 }
 
 /**
@@ -57,8 +75,13 @@ export function shareWithVolume(
 ): (Share & { readonly disk: Resources }) | null {
   const { spec } = instance.job.stored;
   if ((homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
+
+  // A task that is being killed may still have the volume.
+  const own = volumeOf(instance);
+  if (own !== undefined && state.volumes.isMounted(agentId, idOf(own))) return null;
+
   let disk = Resources.EMPTY;
-  if (spec.volume !== undefined && volumeOf(instance) === undefined) {
+  if (spec.volume !== undefined && own === undefined) {
     const sizeMilli = 1000 * volumeMbOf(spec.volume.size);
     const disks = offered.lots.filter((one) => one.descriptor.name === 'disk' && isPlain(one));
     const lot = disks.find(({ amountMilli }) => amountMilli >= sizeMilli);
@@ -81,6 +104,7 @@ export function withVolume(state: ControllerState, instance: Instance, task: Tas
   const mount = { containerPath: volumeNameOf(volume.path), mode: 'RW' as const };
   const mounting = (resource: Resource): TaskInfo => ({
     ...task,
+    labels: withVolumeLabels(task.labels ?? [], job.stored, index),
     resources: [...(task.resources ?? []), { ...resource, disk: { ...resource.disk, volume: mount } }],
   });
   const known = volumeOf(instance);
@@ -131,16 +155,19 @@ export function checkVolumes(
     const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;
     if (!isMissing && !gone.has(agentId)) return [volume];
     if (exists !== true || job.stored.stopped === true) return [];
-    const message = `the volume of instance ${index} on agent ${hostOf(state, agentId)} is lost; the instance gets an empty one`;
+    const hasOther = state.volumes.of(job.stored.spec.name).some((one) => one.index === index);
+    const next = hasOther ? 'an earlier one' : 'an empty one';
+    const message = `the volume of instance ${index} on agent ${hostOf(state, agentId)} is lost; the instance gets ${next}`;
     amend(state, job, { message });
     notify(state, job, 'failing', message);
     return [];
   });
   if (kept.length === volumes.length && kept.every((volume, i) => volume === volumes[i])) return;
-  amend(state, job, { volumes: kept.length === 0 ? undefined : kept });
-  // Its agent may have been excluded while the volume was not confirmed.
-  job.placement.excluded.clear();
-  for (const instance of job.instances.values()) updateRequest(state, instance);
+
+  // A restore may bring back an agent that was marked gone.
+  const givenUp = volumes.filter(({ agentId }) => gone.has(agentId)).map(idOf);
+  amend(state, job, { outdatedVolumes: withOutdated(job.stored, givenUp) });
+  setVolumes(state, job, kept);
 }
 
 export function hasSameFilesAndVolume(spec: JobSpec, other: JobSpec): boolean {

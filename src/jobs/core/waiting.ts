@@ -8,6 +8,7 @@ import { type ControllerState, type Job, timeOfDayMs } from './state.js';
 import { timerOf } from './timers.js';
 import { delayOf } from './update.js';
 import { hasDoubtfulVolume } from './volumes.js';
+import { reviewVolumes } from './volumes/review.js';
 
 /** A service reports an instance that has waited for resources or its agent this long, or `progressDeadline`. */
 const UNPLACED_MS = 30_000;
@@ -17,6 +18,7 @@ export function checkWaiting(state: ControllerState, effects: ControllerEffects)
   for (const job of state.touched) {
     if (isService(job.stored.spec)) watchPlacement(state, job, effects);
     else if (job.stored.spec.gang !== true) limitParallelism(state, job);
+    reviewVolumes(state, job, effects);
     if (!job.awaitsAgents && hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
 

@@ -21,6 +21,7 @@ import { createRunner, type EffectBatch } from '../../platform/runner/runner.js'
 import { timeZones } from '../../platform/runner/time-zones.js';
 import type { Framework, MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
+import { type NamedVolumes, watchVolumes } from '../core/volumes/named-volumes.js';
 import { Admission } from './admission.js';
 import type { JobArchive } from './archive.js';
 import type { JobBudget } from './budget.js';
@@ -120,9 +121,11 @@ class Controllers implements JobControllers {
   private readonly listeners = new Set<(name: string) => void>();
   private readonly numbering: Numbering = {
     last: 0,
+    leaderships: new Map(),
     isNameTaken: (name) => this.find(name) !== undefined || this.admission.isPending(name),
     isNumberTaken: (number) => this.findByNumber(number) !== undefined,
   };
+  private readonly volumes: NamedVolumes;
   private registrar: MasterRegistrar | null = null;
   private hasStopped = false;
   private clockOffsetMs = 0;
@@ -135,7 +138,10 @@ class Controllers implements JobControllers {
   constructor(private readonly options: JobControllersOptions) {
     this.admission = new Admission(options, this);
     this.links = new ControllerLinks(options, this);
+    this.volumes = watchVolumes(options.state);
     this.restoreDriver = new RestoreDriver(options, {
+      volumes: this.volumes,
+      leaderships: () => this.numbering.leaderships,
       find: (name) => this.find(name)?.job,
       lastNumber: () => this.numbering.last,
       principals: () => this.controllers.keys(),
@@ -173,6 +179,7 @@ class Controllers implements JobControllers {
     this.restoreDriver.load(registrar);
     this.listAgents = watchAgents(this.options.state, () => this.restoreDriver.findings);
     this.numbering.last = registrar.registry.jobs.lastNumber;
+    for (const [id, last] of registrar.registry.jobs.leaderships) this.numbering.leaderships.set(id, last);
     if (this.hasStopped) return;
     this.archive?.index();
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
@@ -283,9 +290,9 @@ class Controllers implements JobControllers {
       policy.storedRefusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
     const mayManage = (role: string): boolean =>
       this.options.state.authorizer?.approves(principal, 'MANAGE_JOBS', role) ?? false;
-    const { numbering } = this;
+    const { numbering, volumes } = this;
     const { findings, rollback } = this.restoreDriver;
-    const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, findings, rollback };
+    const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, volumes, findings, rollback };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
       state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),

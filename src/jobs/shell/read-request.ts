@@ -173,12 +173,22 @@ export const CHANGES: Readonly<Record<string, ReadCall>> = {
     ...takeoverIn(exchange),
   }),
   '/jobs/:name/cancel': (exchange, name) => ({ type: 'CANCEL', name, ...indicesIn(exchange) }),
+  '/jobs/:name/use-volumes': async (exchange, name) => ({
+    type: 'USE_VOLUMES',
+    name,
+    ids: idsIn(await bodyOf(exchange)),
+  }),
   '/jobs/:name/delete': (exchange, name) => ({
     type: 'REMOVE',
     name,
     volumes: parameterIn(exchange, 'volumes') === 'forget',
   }),
 };
+
+function idsIn({ ids }: Body): string[] {
+  if (Array.isArray(ids) && ids.length > 0 && ids.every((id) => typeof id === 'string')) return ids;
+  throw invalid('ids', ids, 'it is not a list of ids of volumes', 'send {"ids": ["db.0.m5x2k1aa"]}');
+}
 
 function takeoverIn(exchange: Exchange): { readonly takesOver?: boolean } {
   return parameterIn(exchange, 'take_over') === 'true' ? { takesOver: true } : {};

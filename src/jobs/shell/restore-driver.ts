@@ -10,6 +10,7 @@ import { AGENT_POLL_MS } from '../core/agent-watch.js';
 import { isLost, isService } from '../core/policies.js';
 import { createFindings, type Findings, foundNames, RESTORE_GRACE_MS } from '../core/restore/findings.js';
 import { type PresentJobs, RollbackWatch } from '../core/restore/rollback.js';
+import type { NamedVolume, NamedVolumes } from '../core/volumes/named-volumes.js';
 import type { JobHistory } from './job-history.js';
 
 /** How often a restored master looks whether its jobs have caught up. */
@@ -24,6 +25,7 @@ interface RestoreOptions {
 }
 
 interface RestoredJobs extends PresentJobs {
+  readonly volumes: NamedVolumes;
   /** The principals that have a controller. */
   readonly principals: () => Iterable<string | null>;
   /** Sends a new list of agents to the controllers. */
@@ -45,7 +47,7 @@ export class RestoreDriver {
   ) {}
 
   load({ registry, previousLeader, isInMemory }: MasterRegistrar): void {
-    this.findings = createFindings(registry.jobs);
+    this.findings = createFindings(registry.jobs, this.jobs);
 
     // A master without storage begins a new cluster at each start.
     if (isInMemory === true && previousLeader === undefined) return;
@@ -63,20 +65,26 @@ export class RestoreDriver {
   }
 
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
-    const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
+    if (this.findings === null) return [];
+
+    const { volumes } = this.jobs;
+    const isShown = ({ index, role, report }: NamedVolume): boolean =>
+      report?.isOfJob === true && isVisible({ index, role, principal: report.principal });
+    const withVolumes = volumes.names().filter((name) => volumes.of(name).some(isShown));
+    const names = [...new Set([...foundNames(this.findings, isVisible), ...withVolumes])];
     const lacksDescription = (spec?: JobSpec): boolean => spec === undefined || (isLost(spec) && isService(spec));
     return names.filter((name) => lacksDescription(this.jobs.find(name)?.stored.spec));
   }
 
   /** The next leader reads the evidence again, unless the controllers have had the time to store what follows from it. */
-  settleSoon({ restoredMs, skipped }: Findings): void {
+  settleSoon({ restoredMs, generation, skipped }: Findings): void {
     const { clock, log, mayAct } = this.options;
     this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
       if (!mayAct()) return;
 
       this.jobs.store({
         type: 'SET_JOB_RESTORE',
-        restore: { atMs: restoredMs, settled: true, skipped: { ...skipped } },
+        restore: { atMs: restoredMs, generation, settled: true, skipped: { ...skipped } },
       });
       for (const job of this.missingNames(() => true)) {
         log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
@@ -130,7 +138,10 @@ export class RestoreDriver {
     );
     this.findings = findings;
     this.cancelSettling?.();
-    this.jobs.store({ type: 'SET_JOB_RESTORE', restore: { atMs: findings.restoredMs } });
+    this.jobs.store({
+      type: 'SET_JOB_RESTORE',
+      restore: { atMs: findings.restoredMs, generation: findings.generation },
+    });
     this.beginCatchUp(findings);
   }
 

@@ -340,6 +340,7 @@ function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
     case 'RESTART':
     case 'RETRY':
     case 'RELEASE':
+    case 'USE_VOLUMES':
     case 'REQUEUE':
       return spec;
     case 'ROLLBACK': {

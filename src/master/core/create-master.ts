@@ -55,8 +55,9 @@ export function createMaster(config: MasterConfig): MasterState {
     recoveredAgents: new Map(),
     agentPrincipals: new Map(),
     identities: new Map(),
+    volumeChanges: 0,
     claimants: new Map(),
-    cluster: { id: null, isNew: false },
+    cluster: { id: null, source: 'registry' },
     receipts: new Map(),
     recoveredCount: 0,
     unreachableAgents: new Map(),
@@ -113,7 +114,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   const { allocator, settings } = state;
   state.electedMs = state.nowMs;
   state.isRecovered = true;
-  state.cluster = { id: registry.clusterId, isNew: false };
+  state.cluster = { id: registry.clusterId, source: 'registry' };
   noteStoredIds(state, registry);
   fill(state.recoveredAgents, registry.agents);
   fill(state.agentPrincipals, registry.principals);

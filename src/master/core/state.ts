@@ -17,6 +17,7 @@ import type { Maintenance } from '../../protocol/messages/maintenance.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import type { DrainInfo } from '../../protocol/messages/operator-shapes.js';
+import type { VolumeUse } from '../../protocol/messages/volume-use.js';
 import type { QuotaEntry } from '../../protocol/stored/registry.js';
 import type { OfferMessage, OperationMessage, OperationStatus } from '../../protocol/messages/offer.js';
 import type { FieldCache } from '../../protocol/schema/cached-fields.js';
@@ -149,6 +150,8 @@ export interface Agent {
   total: Resources;
   /** Dynamic reservations and persistent volumes. */
   checkpointed: Resources;
+  /** What has last used the volumes of jobs, by their id. */
+  readonly volumeUses: Map<string, VolumeUse>;
   resourceVersion: string | undefined;
   /** The Unix users that this agent substitutes for root as a task's default user, in order of preference. */
   defaultUsers: readonly string[];
@@ -434,9 +437,11 @@ export interface MasterState {
    * distinguish the agent's work directory from a copy. Only agents/record.ts changes this.
    */
   readonly identities: Map<AgentId, AgentIdentity>;
+  /** Grows when the volumes in `identities` may have changed. */
+  volumeChanges: number;
   readonly claimants: Claimants;
-  /** `id` is null until an agent registers. `isNew`: this leader has made it, since no agent had one. */
-  cluster: { readonly id: string | null; isNew: boolean };
+  /** `id` is null until an agent registers. This leader has made a `new` one, and has taken one from an `agent`. */
+  cluster: { readonly id: string | null; readonly source: 'registry' | 'new' | 'agent' | 'operator' };
   /**
    * For each agent whose executors have sent messages: the highest number that has arrived, and the numbers in the
    * `keptMessages` of frameworks. An entry outlives the agent's record, since an unreachable agent may send them again.

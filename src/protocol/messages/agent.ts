@@ -26,6 +26,7 @@ import type { Type } from 'typebox';
 import { operation, operationStatus, taskGroup } from './offer.js';
 import { drainConfig } from './operator-shapes.js';
 import { message } from './scheduler.js';
+import { volumeUse } from './volume-use.js';
 
 const capabilities = optional(list(text('Name.'), 'Capabilities of the agent; unknown ones are ignored.'));
 const defaultUsers = optional(
@@ -45,6 +46,7 @@ const acls = optional(text('ACLs of the cluster in JSON; absent: everything is a
 const fullAcls = optional(text('Replaces `acls`; it also has the lists that older agents reject.'));
 const revoked = optional(longList(text('Id of a certificate.'), 'Revoked certificates.'));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
+const volumeUses = since(11, optional(longList(volumeUse, 'What has last used the volumes of jobs.')));
 const formerCluster = since(11, optional(text('The cluster in which it has last registered; empty: none.')));
 
 /** Tells a work directory from its copies; see docs/internals/agent-identity.md. */
@@ -131,6 +133,7 @@ export const AGENT_CALLS = {
     hasDiskPressure,
     lineage: optional(lineage),
     clusterId: formerCluster,
+    volumeUses,
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -155,6 +158,7 @@ export const AGENT_CALLS = {
     hasDiskPressure,
     lineage: optional(lineage),
     clusterId: formerCluster,
+    volumeUses,
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
   UPDATE_AGENT: message('UPDATE_AGENT', 'The resources, devices or disk pressure of the agent have changed.', {

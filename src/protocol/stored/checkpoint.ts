@@ -7,6 +7,7 @@
 import { Unpackr } from 'msgpackr';
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
+import { volumeUse } from '../messages/volume-use.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { resourceList } from '../messages/common.js';
 import { agentOperation, lineage } from '../messages/agent.js';
@@ -70,6 +71,7 @@ export const CHECKPOINTS = {
     11,
     message('CLUSTER', 'The cluster in which the agent has last registered.', { clusterId: text('Id.') }),
   ),
+  VOLUME_USE: since(11, message('VOLUME_USE', 'What has last used the volume of a job.', { use: volumeUse })),
 } as const;
 
 export type CheckpointType = keyof typeof CHECKPOINTS;
@@ -92,6 +94,7 @@ const OPCODES = {
   RESOURCES_CHANGE: 13,
   LINEAGE: 14,
   CLUSTER: 15,
+  VOLUME_USE: 16,
 } as const satisfies Record<CheckpointType, number>;
 
 const TYPES = Object.keys(CHECKPOINTS) as CheckpointType[];

@@ -70,6 +70,7 @@ const storedVolume = object(
     resource,
     reserved: flag('Its disk was reserved for it.'),
     exists: optional(flag('Its agent has had it.')),
+    seenUse: since(11, optional(text('A task that the registry has lost, whose use of it the job has accounted for.'))),
   },
   'A persistent volume.',
 );
@@ -151,6 +152,14 @@ export const storedJob = object(
     changeFailed: optional(flag('The latest change was rolled back or given up.')),
     scaled: optional(flag('Its count is that of `mete scale`.')),
     volumes: optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.')),
+    id: since(11, optional(text('Random; its tasks and volumes carry it.'))),
+    generation: since(11, optional(integer('That of the last restore before its last change by a user.'))),
+    formerLaunch: since(11, optional(integer('It has known its tasks without a stamp up to this launch number.'))),
+    rivalVolumes: since(11, optional(list(storedVolume, 'Other volumes that may have the latest data of an index.'))),
+    outdatedVolumes: since(
+      11,
+      optional(list(text('Id.'), 'Volumes that a user has given up or not chosen, and tasks on them.')),
+    ),
     notificationLost: optional(flag('`message` reports a notification that was not delivered.')),
     agentCount: optional(integer('With `tasks`: the number of agents of its last launch.')),
     unmet: optional(flag('`stopIfUnmet` has stopped it.')),
@@ -222,9 +231,15 @@ export const jobFrameworks = longList(
 
 export const jobNumbers = object({ last: integer('The highest one so far.') }, 'The numbers of jobs.');
 
+export const jobLeadership = object(
+  { id: text('Random id.'), lastLaunch: integer('The number in the id of its last task.') },
+  'The time for which a leader has run the jobs of a principal.',
+);
+
 export const jobRestore = object(
   {
     atMs: timeMs('When the backup was restored.', 'at'),
+    generation: since(11, optional(integer('Higher than those in the stamps of earlier tasks; default: `atMs`.'))),
     settled: optional(flag('The agents have had their time to reregister.')),
     skipped: optional(
       object(
@@ -262,6 +277,8 @@ export interface JobRegistry {
   readonly frameworks: Map<string, FrameworkId>;
   /** The highest number that a job has had. */
   lastNumber: number;
+  /** The last launch of each leadership that has launched a task. */
+  readonly leaderships: Map<string, number>;
   restore?: StoredRestore;
   lateAgents?: LateAgents;
 }
@@ -288,12 +305,14 @@ export type JobOperation =
   | { readonly type: 'SET_UNREPORTED_AGENTS'; readonly unreported: AgentId[] }
   | { readonly type: 'SET_LAST_LAUNCH'; readonly lastLaunchMs: number }
   | { readonly type: 'ADD_DELETED_JOBS'; readonly jobs: readonly DeletedJob[] }
+  /** Without `lastLaunch`, it forgets the leadership. */
+  | { readonly type: 'SET_LEADERSHIP'; readonly id: string; readonly lastLaunch?: number }
   /** Raises the highest number. */
   | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
 
 export function noJobs(): JobRegistry {
-  return { jobs: new Map(), frameworks: new Map(), lastNumber: 0 };
+  return { jobs: new Map(), frameworks: new Map(), lastNumber: 0, leaderships: new Map() };
 }
 
 /** Instances with neighbouring indices share an entry of the registry, which is written as a whole. */
@@ -303,6 +322,7 @@ const JOB = 'job/';
 const INSTANCES = 'instances/';
 /** Each version has an entry of its own, so a change of the job does not write them again. */
 const VERSIONS = 'versions/';
+const LEADERSHIP = 'leadership/';
 export const FRAMEWORKS = 'job-frameworks';
 const NUMBERS = 'job-numbers';
 const RESTORE = 'job-restore';
@@ -313,6 +333,7 @@ export function isJobKey(key: string): boolean {
     key.startsWith(JOB) ||
     key.startsWith(INSTANCES) ||
     key.startsWith(VERSIONS) ||
+    key.startsWith(LEADERSHIP) ||
     key === FRAMEWORKS ||
     key === NUMBERS ||
     key === RESTORE
@@ -344,6 +365,8 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
       return [FRAMEWORKS];
     case 'USE_JOB_NUMBERS':
       return [NUMBERS];
+    case 'SET_LEADERSHIP':
+      return [LEADERSHIP + operation.id];
     case 'SET_JOB_RESTORE':
       return [RESTORE, LATE_AGENTS];
     case 'SET_UNREPORTED_AGENTS':
@@ -354,10 +377,11 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
 }
 
 /** All keys with a value. */
-export function allJobKeys({ jobs, frameworks, lastNumber, restore }: JobRegistry): string[] {
+export function allJobKeys({ jobs, frameworks, lastNumber, leaderships, restore }: JobRegistry): string[] {
   const keys = new Set<string>(frameworks.size === 0 ? [] : [FRAMEWORKS]);
   if (lastNumber > 0) keys.add(NUMBERS);
   if (restore !== undefined) keys.add(RESTORE);
+  for (const id of leaderships.keys()) keys.add(LEADERSHIP + id);
   for (const [name, { instances, versions }] of jobs) {
     keys.add(JOB + name);
     for (const revision of versions.keys()) keys.add(`${VERSIONS}${name}/${revision}`);
@@ -370,6 +394,7 @@ type JobValue =
   | { readonly kind: 'job'; readonly value: StoredJob }
   | { readonly kind: 'instances'; readonly value: StoredInstance[] }
   | { readonly kind: 'version'; readonly value: StoredVersion }
+  | { readonly kind: 'jobLeadership'; readonly value: Type.Static<typeof jobLeadership> }
   | { readonly kind: 'jobRestore'; readonly value: StoredRestore }
   | { readonly kind: 'jobNumbers'; readonly value: Type.Static<typeof jobNumbers> }
   | { readonly kind: 'jobFrameworks'; readonly value: Type.Static<typeof jobFrameworks> };
@@ -377,7 +402,13 @@ type JobValue =
 export type JobKind = JobValue['kind'];
 
 /** The value of a key; null: there is none. */
-export function jobValueAt({ jobs, frameworks, lastNumber, restore }: JobRegistry, key: string): JobValue | null {
+export function jobValueAt(registry: JobRegistry, key: string): JobValue | null {
+  const { jobs, frameworks, lastNumber, leaderships, restore } = registry;
+  if (key.startsWith(LEADERSHIP)) {
+    const id = key.slice(LEADERSHIP.length);
+    const lastLaunch = leaderships.get(id);
+    return lastLaunch === undefined ? null : { kind: 'jobLeadership', value: { id, lastLaunch } };
+  }
   if (key === RESTORE) return restore === undefined ? null : { kind: 'jobRestore', value: restore };
   if (key === NUMBERS) return lastNumber === 0 ? null : { kind: 'jobNumbers', value: { last: lastNumber } };
   if (key === FRAMEWORKS) {
@@ -409,6 +440,7 @@ export function jobKindOf(key: string): JobKind {
   if (key === FRAMEWORKS) return 'jobFrameworks';
   if (key === NUMBERS) return 'jobNumbers';
   if (key === RESTORE) return 'jobRestore';
+  if (key.startsWith(LEADERSHIP)) return 'jobLeadership';
   if (key.startsWith(VERSIONS)) return 'version';
   return key.startsWith(JOB) ? 'job' : 'instances';
 }
@@ -416,7 +448,7 @@ export function jobKindOf(key: string): JobKind {
 /** The name of the job in a key of its entries. */
 export function jobNameIn(key: string): string {
   const begin = key.indexOf('/') + 1;
-  if (begin === 0) return '';
+  if (begin === 0 || key.startsWith(LEADERSHIP)) return '';
 
   const end = key.indexOf('/', begin);
   return end < 0 ? key.slice(begin) : key.slice(begin, end);
@@ -428,6 +460,10 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
   switch (operation.type) {
     case 'USE_JOB_NUMBERS':
       registry.lastNumber = Math.max(registry.lastNumber, operation.last);
+      return true;
+    case 'SET_LEADERSHIP':
+      if (operation.lastLaunch === undefined) return registry.leaderships.delete(operation.id);
+      registry.leaderships.set(operation.id, operation.lastLaunch);
       return true;
     case 'SET_JOB_RESTORE':
       registry.restore = operation.restore;

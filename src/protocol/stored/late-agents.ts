@@ -1,6 +1,6 @@
 /** What the registry keeps about jobs for agents that report late. */
 import type { Type } from 'typebox';
-import { agentId, frameworkId, integer, longList, object, optional, text, timeMs } from '../schema/schema.js';
+import { agentId, integer, longList, object, optional, text, timeMs } from '../schema/schema.js';
 
 /** The task of an older one is kept, as one of a lost job. */
 const MAX_DELETED = 1000;
@@ -10,9 +10,8 @@ const deletedJob = object(
     name: text('Name.'),
     role: text('Role.'),
     principal: optional(text('Whose tasks end; empty: those without a principal; absent: all in the role.')),
-    number: optional(integer('Its number.')),
-    frameworkId: optional(frameworkId),
-    lastLaunchMs: optional(timeMs('The tasks of its name up to this date are its own, too.', 'lastLaunch')),
+    id: text('Its id.'),
+    generation: optional(integer('Until the next restore, all lost tasks of its name are its own, too.')),
   },
   'A job that a user has deleted.',
 );

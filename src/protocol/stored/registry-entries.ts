@@ -5,7 +5,15 @@ import { agentInfo, masterInfo } from '../messages/framework.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
-import { jobFrameworks, jobNumbers, jobRestore, storedInstance, storedJob, storedVersion } from './jobs.js';
+import {
+  jobFrameworks,
+  jobLeadership,
+  jobNumbers,
+  jobRestore,
+  storedInstance,
+  storedJob,
+  storedVersion,
+} from './jobs.js';
 import { lateAgents } from './late-agents.js';
 import { flag, integer, list, map, number, object, optional, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
@@ -68,6 +76,7 @@ const SCHEMAS = {
   version: storedVersion,
   jobFrameworks,
   jobNumbers,
+  jobLeadership,
   jobRestore,
   lateAgents,
   shared,

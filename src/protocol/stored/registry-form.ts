@@ -16,6 +16,7 @@
  *     late-agents      deleted jobs and awaited agents (late-agents.ts)
  *     job-frameworks   the frameworks that run the jobs
  *     job-numbers      the highest number that a job has had
+ *     leadership/ID    the last launch of a leadership
  *     job-restore      when a backup was last restored
  *
  * Everything is validated when read: the digest or the schema detects an entry that is missing, corrupted, unknown or
@@ -339,6 +340,7 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
     case 'SET_JOB_RESTORE':
     case 'SET_UNREPORTED_AGENTS':
     case 'SET_LAST_LAUNCH':
+    case 'SET_LEADERSHIP':
     case 'ADD_DELETED_JOBS':
     case 'USE_JOB_NUMBERS':
       return keysOfJobOperation(operation, keysOfJob);
@@ -381,7 +383,7 @@ export function readRegistry(entries: readonly RegistryEntry[], location: string
   if (isEarlier) {
     const keys = [...stored.keys(), ...current.keys()];
     const converted = keys.filter((key) => key !== 'head' && stored.get(key) !== current.get(key));
-    const completed = migrateJobs(registry.jobs).flatMap((operation) => keysOfJobOperation(operation, () => []));
+    const completed = migrateJobs(registry).flatMap((operation) => keysOfJobOperation(operation, () => []));
     for (const key of [...converted, ...completed]) form.migrated.add(key);
   }
   return { registry, leader, form };
@@ -444,6 +446,10 @@ function readJobs(
   }
   for (const [key, value] of keyed('jobNumbers')) {
     registry.lastNumber = decodeEntry('jobNumbers', key, value, location).last;
+  }
+  for (const [key, value] of keyed('jobLeadership')) {
+    const { id, lastLaunch } = decodeEntry('jobLeadership', key, value, location);
+    registry.leaderships.set(id, lastLaunch);
   }
   for (const [key, value] of keyed('jobRestore')) registry.restore = decodeEntry('jobRestore', key, value, location);
   for (const [key, value] of keyed('jobFrameworks')) {

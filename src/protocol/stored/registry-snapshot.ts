@@ -8,6 +8,7 @@ import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messa
 import {
   addStoredJob,
   jobFrameworks,
+  jobLeadership,
   jobNumbers,
   jobRestore,
   snapshotFrameworks,
@@ -52,6 +53,7 @@ export const registrySnapshot = object(
     roleUsages: optional(roleUsages),
     jobs: optional(storedJobs),
     jobFrameworks: optional(jobFrameworks),
+    jobLeaderships: optional(longList(jobLeadership, 'Leaderships that have launched tasks.')),
     jobRestore: optional(jobRestore),
     lateAgents: optional(lateAgents),
     jobNumbers: optional(jobNumbers),
@@ -81,6 +83,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
     downMachines: down,
     jobs: snapshotJobs(registry.jobs),
     jobFrameworks: snapshotFrameworks(registry.jobs),
+    jobLeaderships: [...registry.jobs.leaderships].map(([id, lastLaunch]) => ({ id, lastLaunch })),
     revoked: [...registry.revoked],
     members: [...registry.members.values()],
     promises: registry.promises,
@@ -141,6 +144,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   registry.roleUsages = rest.roleUsages ?? null;
   registry.promises = rest.promises ?? [];
   registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;
+  for (const { id, lastLaunch } of rest.jobLeaderships ?? []) registry.jobs.leaderships.set(id, lastLaunch);
   if (rest.jobRestore !== undefined) registry.jobs.restore = rest.jobRestore;
   if (rest.lateAgents !== undefined) registry.jobs.lateAgents = rest.lateAgents;
   for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);

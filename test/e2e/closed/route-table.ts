@@ -41,7 +41,8 @@ const words = (method: string, paths: string): string[] =>
 
 const OF_PROCESS = words('GET', '/help /help/* /__processes__ /profiler/start /profiler/stop /memory-profiler/*');
 const METRICS = words('GET', '/metrics /metrics/snapshot /metrics/prometheus');
-const JOB_VERBS = 'adjust cancel delete duration hold release requeue restart retry rollback scale signal stop';
+const JOB_VERBS =
+  'adjust cancel delete duration hold release requeue restart retry rollback scale signal stop use-volumes';
 
 const CPUS = [{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }];
 /** The test replaces NAME by that of the caller. */

@@ -103,6 +103,9 @@ test('if the agents of a new registry disagree, an operator chooses the id', () 
   on.advance(SETTLE_MS);
   on.expect(['a1'], ['a1']);
 
+  const spec = { name: 'web', command: 'x', role: 'db', volume: { path: 'data', size: '10MB' } };
+  assert.match(on.call({ type: 'APPLY', spec }).message, /its data may be on a1, .* an operator must decide/);
+
   resolve(on, 'a1', { takesClusterId: true });
   on.expect(['a1'], ['stranger']);
   assert.equal(storedId(on), id);

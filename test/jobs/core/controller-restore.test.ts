@@ -303,7 +303,7 @@ test('other work under the same name does not take the tasks and volumes, and na
   on.advance(SETTLE_MS);
   const { state } = on.cluster.jobs!;
   assert.equal(on.job('db').state, 'SUCCEEDED');
-  assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`volumes ${id} `));
+  assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`does not use the volumes ${id} `));
 });
 
 test('whatever was deployed since, a service keeps an instance while it returns to the backup', () => {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noticeOf } from '../../../src/jobs/core/view.js';
-import { launchMsIn } from '../../../src/protocol/launch-time.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
@@ -39,6 +38,14 @@ function deleteJob(on: ControlledCluster, name: string): void {
   settle(on, () => on.call({ type: 'STOP', name }));
   const { status, message } = on.call({ type: 'REMOVE', name, volumes: true });
   assert.equal(status, 200, message);
+}
+
+function volumeIdsOf(on: ControlledCluster): string[] {
+  return on.view('db').volumes!.map(({ id }) => id);
+}
+
+function hostOfVolume(on: ControlledCluster): string {
+  return on.cluster.master.state.agents.get(on.view('db').volumes![0]!.agent_id)!.info.hostname;
 }
 
 function noticeOn({ cluster }: ControlledCluster, name: string): string {
@@ -130,30 +137,36 @@ for (const [loss, prepare] of Object.entries(LOSSES)) {
     assert.deepEqual([[...on.tasks().keys()], [...on.cluster.jobs!.state.jobs.keys()]], [['other.0'], ['other']]);
   });
 
-  test(`after ${loss}, an older volume and its task are kept beside a new one, and the job names both`, () => {
-    const on = twoAgents();
-    const lose = prepare(on);
-    settle(on, () => on.apply(onAgent(DB, 1)));
-    const [older] = on.listed('db');
+  for (const choice of ['older', 'newer'] as const) {
+    test(`after ${loss}, a job with two volumes is held and unlisted until a user chooses the ${choice}`, () => {
+      const on = twoAgents();
+      const lose = prepare(on);
+      settle(on, () => on.apply(DB));
+      const [older] = on.listed('db');
 
-    settle(
-      on,
-      () => on.network.cut('a1', 'master'),
-      lose,
-      () => on.apply(DB),
-      () => on.advance(REREGISTER_MS),
-    );
-    const [newer] = on.listed('db');
+      settle(
+        on,
+        () => on.network.cut(hostOfVolume(on), 'master'),
+        lose,
+        () => on.apply(DB),
+        () => on.advance(REREGISTER_MS),
+      );
+      const [newer] = on.listed('db');
 
-    for (const step of [() => on.network.healAll(), () => on.failOver()]) {
-      settle(on, step);
-      assert.deepEqual([on.tasks().get('db.0'), on.listed('db')], [[older, newer], [newer]]);
-      assert.match(noticeOn(on, 'db'), new RegExp(`volumes ${older} on a1.* uses the volumes ${newer} on a2`));
-    }
+      for (const step of [() => on.network.healAll(), () => on.failOver()]) {
+        settle(on, step);
+        assert.deepEqual([on.tasks().get('db.0'), on.listed('db')], [[older, newer], []]);
+        assert.match(on.job('db').message, new RegExp(`${newer} on a\\d or in ${older} on a\\d; mete volume use`));
+      }
 
-    settle(on, () => on.call({ type: 'STOP', name: 'db' }));
-    assert.deepEqual(on.infos(), []);
-  });
+      const chosen = { older, newer }[choice]!;
+      for (const step of [() => on.call({ type: 'USE_VOLUMES', name: 'db', ids: [chosen] }), () => on.failOver()]) {
+        settle(on, step);
+        assert.deepEqual([on.tasks().get('db.0'), on.listed('db'), volumeIdsOf(on)], [[chosen], [chosen], [chosen]]);
+        assert.match(noticeOn(on, 'db'), new RegExp(`does not use the volumes ${chosen === older ? newer : older} `));
+      }
+    });
+  }
 }
 
 for (const isRunning of [true, false]) {
@@ -166,7 +179,10 @@ for (const isRunning of [true, false]) {
 
     const { status, message } = on.call({ type: 'APPLY', spec: { ...DB, volume: { path: 'data', size: '500MB' } } });
     assert.equal(status, 400);
-    assert.match(message, /submit it with 10MB, or delete their data with mete delete --volumes db$/);
+    assert.match(
+      message,
+      /to keep the data, submit it with 10MB; to start empty, .* mete volume destroy \S+ db\.0\.\w+$/,
+    );
 
     settle(on, () => on.apply(DB));
     assert.deepEqual([on.job('db').state, on.view('db').volumes], ['RUNNING', volumes]);
@@ -273,7 +289,7 @@ for (const isWiped of [false, true]) {
   });
 }
 
-test('a job names an older volume without a task, on an agent that the backup lacks', () => {
+test('a job is held by an older volume without a task, on an agent that the backup lacks', () => {
   const on = twoAgents();
   const restore = on.backUp();
   settle(
@@ -294,7 +310,7 @@ test('a job names an older volume without a task, on an agent that the backup la
 
   for (const step of [() => on.network.healAll(), () => on.failOver()]) {
     settle(on, step);
-    assert.match(noticeOn(on, 'db'), new RegExp(`volumes ${older} on a3.* uses the volumes ${newer} on a[12]`));
+    assert.match(on.job('db').message, new RegExp(`held and unlisted.* ${newer} on a[12] or in ${older} on a3`));
   }
 });
 
@@ -416,10 +432,6 @@ test('a database that was started while the clock was ahead is taken back after 
   );
 });
 
-function volumeIdsOf(on: ControlledCluster): string[] {
-  return on.view('db').volumes!.map(({ id }) => id);
-}
-
 test('a lost job does not list a kept volume of an index that it never had', () => {
   const on = twoAgents();
   settle(on, () => on.apply({ ...DB, count: 2 }));
@@ -431,67 +443,3 @@ test('a lost job does not list a kept volume of an index that it never had', () 
   settle(on, restore);
   assert.deepEqual(volumeIdsOf(on), own);
 });
-
-const HOUR_MS = 3_600_000;
-
-/** The kept volume is on a1. The job's own one is dated `ownAheadMs` ahead, and the restore comes `laterMs` after it. */
-const MISDATED = [
-  { when: 'on the same agent', agent: 1, ownAheadMs: 0, laterMs: 0 },
-  { when: 'on the same agent, and that date has passed', agent: 1, ownAheadMs: 0, laterMs: 2 * HOUR_MS },
-  { when: 'on another agent', agent: 2, ownAheadMs: 0, laterMs: 0 },
-  { when: 'on another agent, and both dates are ahead', agent: 2, ownAheadMs: HOUR_MS / 2, laterMs: 0 },
-] as const;
-
-for (const { when, agent, ownAheadMs, laterMs } of MISDATED) {
-  test(`a lost job keeps the volume of its task, although a kept one has a later date, ${when}`, () => {
-    const on = twoAgents();
-    const restore = on.backUp();
-    settle(on, () => on.apply(OTHER));
-    const { lastNumber } = on.cluster.jobs!.state;
-    on.cluster.jobs!.state.lastNumber = lastNumber + HOUR_MS;
-    settle(on, () => on.apply(onAgent(DB, 1)));
-    const [kept] = volumeIdsOf(on);
-    deleteJob(on, 'db');
-
-    const spec = onAgent(DB, agent);
-    on.cluster.jobs!.state.lastNumber = lastNumber + ownAheadMs;
-    settle(on, () => on.apply(spec));
-    on.advance(laterMs);
-    const [own, tasks] = [volumeIdsOf(on), on.tasks()];
-    assert.ok(launchMsIn(kept!) > launchMsIn(own[0]!));
-
-    for (const step of [restore, () => on.apply(spec), () => on.failOver()]) {
-      settle(on, step);
-      assert.deepEqual([volumeIdsOf(on), on.tasks()], [own, tasks]);
-    }
-  });
-}
-
-for (const aheadMs of [0, HOUR_MS]) {
-  test(`a stopped job returns to its latest volume (${aheadMs} ms ahead), not to one in use on a lost agent`, () => {
-    const on = twoAgents();
-    const restore = on.backUp();
-    settle(on, () => on.apply(DB));
-    const { agent_id: agentId } = on.view('db').volumes![0]!;
-    const { hostname } = on.cluster.master.state.agents.get(agentId)!.info;
-    const earlier = volumeIdsOf(on);
-
-    on.cluster.jobs!.state.lastNumber += aheadMs;
-    settle(
-      on,
-      () => on.network.cut(hostname, 'master'),
-      () => on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId }),
-      () => on.call({ type: 'STOP', name: 'db' }),
-    );
-    const latest = volumeIdsOf(on);
-    assert.notDeepEqual(latest, earlier);
-
-    restore();
-    settle(
-      on,
-      () => on.network.healAll(),
-      () => on.apply(DB),
-    );
-    assert.deepEqual(volumeIdsOf(on), latest);
-  });
-}

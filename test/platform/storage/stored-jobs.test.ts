@@ -21,7 +21,10 @@ const jobOf = (name: string, version: number): StoredJob => {
 const operations = fc.oneof<fc.Arbitrary<JobOperation>[]>(
   fc.tuple(names, fc.nat(9)).map(([name, version]) => ({ type: 'SET_JOB', job: jobOf(name, version) })),
   names.map((name) => ({ type: 'REMOVE_JOB', name })),
-  names.map((name) => ({ type: 'ADD_DELETED_JOBS', jobs: [{ name, role: '*' }] })),
+  fc
+    .tuple(names, fc.nat(3))
+    .map(([id, last]) => ({ type: 'SET_LEADERSHIP', id, ...(last > 0 && { lastLaunch: last }) })),
+  names.map((name) => ({ type: 'ADD_DELETED_JOBS', jobs: [{ name, role: '*', id: name }] })),
   fc.tuple(names, fc.array(indices), fc.array(indices)).map(([name, added, removed]) => {
     const instances = added.map((index): StoredInstance => ({ index, state: 'LAUNCHED', revision: 1 }));
     return { type: 'SET_INSTANCES', name, instances, removed };
@@ -126,7 +129,7 @@ test('a shared entry lasts as long as a job or version uses it', () => {
 
 test('awaited agents and deleted jobs are stored', () => {
   const unreported = ['A1' as AgentId];
-  const deleted = [{ name: 'web', role: '*', principal: '' }];
+  const deleted = [{ name: 'web', role: '*', principal: '', id: 'n1' }];
   const { entries } = stored([
     [{ type: 'SET_JOB_RESTORE', restore: { atMs: 1.7e12, settled: true } }],
     [{ type: 'SET_UNREPORTED_AGENTS', unreported }],

@@ -129,6 +129,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'reserve remove': [["mete reserve remove node2 db 'cpus:4;disk:10240'"]],
   'volume show': [['mete volume show']],
   'volume create': [['mete volume create node2 db data 10GB']],
+  'volume use': [['mete volume use db.0.m5x2k1aa']],
   'volume destroy': [['mete volume destroy node2 data']],
   'image pull': [['mete image pull alpine --work-dir /var/lib/mete']],
   'image list': [['mete image list --work-dir /var/lib/mete']],

@@ -40,7 +40,7 @@ export function addReserveCommands(program: Command, context: CommandContext): v
 }
 
 export function addVolumeCommands(program: Command, context: CommandContext): void {
-  const group = program.command('volume').description('create, destroy or list persistent volumes on agents');
+  const group = program.command('volume').description('create, choose, destroy or list persistent volumes on agents');
   withOutput(withClientFlags(group.command('show', { isDefault: true })), context)
     .description('show the volumes on all agents, or on one')
     .argument('[agent]', AGENT)
@@ -54,6 +54,12 @@ export function addVolumeCommands(program: Command, context: CommandContext): vo
     .option('--path <path>', 'path in the sandboxes of tasks (default: the id)')
     .action(async (agent: string, role: string, volume: string, sizeMb: number, flags: VolumeFlags) => {
       await (await import('./volumes.js')).createVolume([agent, role, volume, sizeMb], flags, context);
+    });
+  withClientFlags(group.command('use').description('choose between the volumes of an index of a job; destroys nothing'))
+    .argument('<volume...>', 'its id, as mete job lists it; one for each index')
+    .option(...JSON_CHANGES)
+    .action(async (ids: string[], flags: ChangeFlags) => {
+      await (await import('./volumes.js')).useVolumes(ids, flags, context);
     });
   addVerb(group, 'destroy', 'destroy a volume and its data; its disk stays reserved')
     .argument('<volume>', 'its id')

@@ -1,12 +1,14 @@
 /** `mete volume`: persistent volumes on the reserved disk of agents. Their data survives the tasks that use them. */
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
+import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { fromMilli } from '../../../resources/amount.js';
 import type { Lot } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
+import { changeJob } from '../jobs/managed/requests.js';
 import { findRegisteredAgent } from '../lookup/find-object.js';
 import { shortIdsAmong } from '../../columns/ids.js';
 import { nameOfAgent } from '../object-text.js';
@@ -48,6 +50,10 @@ function volumesOn(agent: AgentJson): { readonly lot: Lot; readonly shown: Shown
     };
     return { lot, shown };
   });
+}
+
+export function isVolumeInUse(agent: AgentJson, id: string): boolean {
+  return volumesOn(agent).some(({ shown }) => shown.id === id && shown.used === true);
 }
 
 function shownVolumes(agent: AgentJson): ShownVolume[] {
@@ -140,5 +146,21 @@ export async function destroyVolume(
     if (flags.dryRun === true) return report(`would destroy ${what} with its data`, change);
     await operatorCall(request, 'DESTROY_VOLUMES', { agent_id: { value: agent.id }, volumes: Resources.of([lot]) });
     report(`destroyed ${what}`, change);
+  });
+}
+
+/** Lets the indices of a job use these volumes. Their other volumes stay on their agents. */
+export async function useVolumes(ids: readonly string[], flags: ChangeFlags, context: CommandContext): Promise<void> {
+  const names = ids.map((id) => rangeIdsOf(id)?.prefix.slice(0, -1));
+  const [name] = names;
+  const other = names.findIndex((one) => one === undefined || one !== name);
+  if (name === undefined || other >= 0) {
+    const hint = 'name volumes of one job, as mete job lists them';
+    throw invalid('volume', ids[other], `it is not a volume of ${name === undefined ? 'a job' : `job ${name}`}`, hint);
+  }
+
+  await reportChanges(flags, context, async (report) => {
+    await changeJob(clientOf(flags, context), name, 'use-volumes', { ids });
+    for (const id of ids) report(`job ${name} uses the volume ${id}`, { action: 'use', kind: 'volume', id });
   });
 }

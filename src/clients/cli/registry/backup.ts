@@ -99,7 +99,7 @@ export function readBackup(path: string): { readonly registry: Registry; readonl
   }
 
   const registry = restoreRegistry(migrateBackup(backup));
-  migrateJobs(registry.jobs);
+  migrateJobs(registry);
   return { registry };
 }
 

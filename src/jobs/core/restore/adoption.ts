@@ -8,28 +8,31 @@
  * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance. A new
  *    volume waits longer (first-volumes.ts).
  * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
- * 6. What a job of its name does not take stays as it is, and the job names it. That includes a second volume of an
- *    index, and the task on it.
- * 7. No instance returns to an earlier version than has used its volume (later-versions.ts).
+ * 6. What a job of its name does not take stays as it is, and the job names it.
+ *
+ * Stamps decide about the tasks of services (task-stamp.ts). Volumes have their own laws (../volumes/review.ts).
  *
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
 import { launchMsIn } from '../../../protocol/launch-time.js';
+import { withChanges } from '../../../protocol/live-fields.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
 import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isRecurring } from '../after.js';
 import { runsSpec } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
-import { setPhase, updateRequest } from '../instances.js';
+import { setPhase } from '../instances.js';
 import { dropJob, stopJob } from '../lifecycle.js';
 import { isNumberName, skipNumbers } from '../numbers.js';
-import { isLost, isOutdated, isService, waitsForAgents } from '../policies.js';
+import { countOf, isLost, isOutdated, isService, waitsForAgents } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
 import { resumeSchedule } from '../schedule.js';
 import { amend, type ControllerState, hasTasks, isOver, isRegular, type Job, roleOf } from '../state.js';
 import { handleStatus } from '../statuses.js';
 import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
+import { reviewVolumes } from '../volumes/review.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
 import {
   addLostJobs,
@@ -40,16 +43,15 @@ import {
   predecessorsFirst,
 } from './catch-up.js';
 import { type Attempt, attemptsIn, isSince } from './evidence.js';
-import { type Findings, type FoundTask, foundTasks } from './findings.js';
+import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
 import { runBeginMs } from './job-run.js';
-import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { misdatedTest } from './misdated.js';
-import { likeliestVolumes } from './own-volumes.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
-import { mayAdopt, storedVolumeOf } from './unadopted.js';
+import { stampIn } from './task-stamp.js';
+import { mayAdopt } from './unadopted.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
@@ -57,26 +59,54 @@ const OTHER_REVISION = 0;
 const RETURNED = 'a restore has returned it to the version of the backup';
 const RUNS_LATER = 'a restore has given it instances that run a later description than that of the backup';
 
-function usesOtherVolume({ stored: { volumes = [] } }: Job, { task, index }: FoundTask): boolean {
+type Verdict = 'adopt' | 'reject' | 'leave';
+
+/** Null if the task has no volume, or if the job has recorded none for its index. */
+function usesOwnVolume({ stored: { volumes = [] } }: Job, { task, index }: FoundTask): boolean | null {
   const own = volumes.find((volume) => volume.index === index);
   const used = volumeIdsIn(task.resources);
-  return own !== undefined && used.length > 0 && !used.includes(idOf(own));
+  return own === undefined || used.length === 0 ? null : used.includes(idOf(own));
 }
 
-function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' | 'reject' | 'leave' {
+/** A task from before a stop is killed. A task with a later version shows that the stop in the backup was revoked. */
+function isStoppedService(findings: Findings, { stored, instances }: Job, { task, index }: FoundTask): boolean {
+  if (stored.stopped !== true && instances.get(index)?.isCancelled !== true) return false;
+
+  const { jobId, version } = stampIn(task.extras.labels);
+  return isChangedSince(findings, stored) || (jobId === stored.id && version <= stored.version);
+}
+
+function verdictOfService(findings: Findings, job: Job, found: FoundTask): Verdict {
+  const { task, index, isKnown } = found;
+  const { spec } = job.stored;
+  const instance = job.instances.get(index);
+  const own = instance?.task ?? null;
+
+  // The registry has replaced a task that it knows, unless it has only given it up.
+  const isGivenUp = own === null && instance?.ended?.taskId === task.id && instance.ended.cause === 'lost';
+  if ((isKnown && (!isGivenUp || spec.gang === true)) || isTerminal(task.state)) return 'reject';
+  if (job.isHeld && runsSpec(spec, task.extras.labels) === false) return 'leave';
+
+  // A volume has one task at a time. Otherwise a task that runs keeps its place, except against a later lost version.
+  if (own === null || own.isUnconfirmed || usesOwnVolume(job, found) === true) return 'adopt';
+  const rival = findings.tasks.get(spec.name)?.get(own.id);
+  return rival !== undefined && versionOf(rival) < versionOf(found) ? 'adopt' : 'reject';
+}
+
+function versionOf({ task }: FoundTask): number {
+  return stampIn(task.extras.labels).version;
+}
+
+function verdictOfBatch(job: Job, found: FoundTask, index: number): Verdict {
   const { spec, createdMs } = job.stored;
-  const { task, role } = found;
+  const { task } = found;
   const launchMs = launchMsIn(task.id);
   const isEarlier = launchMs < createdMs;
-  if (role !== roleOf(job) || !mayAdopt(state, found)) return 'leave';
 
   // The end of other work with this name must not become the result of the job.
   const isSameWork = runsSpec(spec, task.extras.labels) ?? !(isEarlier && isNumberName(spec.name));
-  if (!isService(spec) && !isSameWork && spec.schedule === undefined && (isEarlier || isOver(job))) return 'leave';
-
-  const index = found.index + (finishedInRange(task) ?? 0);
+  if (!isSameWork && spec.schedule === undefined && (isEarlier || isOver(job))) return 'leave';
   if (isStoppedSince(job, index, launchMs)) return 'reject';
-  if (usesOtherVolume(job, found)) return 'leave';
 
   const instance = job.instances.get(index);
   // A master may have given a task up that its agent still runs.
@@ -86,18 +116,47 @@ function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' 
 
   // An update must not begin before the predecessors have ended.
   if (job.isHeld && !isSameWork) return 'leave';
-  if (isService(spec)) return 'adopt';
   return isRegular(job, index) || spec.tasks !== undefined ? 'adopt' : 'leave';
 }
 
-/** In the order of their launches. A service that waits for unreachable agents also takes the tasks that they had. */
+function verdictOn(state: ControllerState, findings: Findings, job: Job, found: FoundTask): Verdict {
+  const { spec, outdatedVolumes = [] } = job.stored;
+  const { task, role } = found;
+  if (role !== roleOf(job) || !mayAdopt(state, found)) return 'leave';
+  if (isService(spec) && isStoppedService(findings, job, found)) return 'reject';
+
+  // The task on another volume runs on until a user has chosen between the two.
+  if (usesOwnVolume(job, found) === false) {
+    const isGivenUp = volumeIdsIn(task.resources).some((id) => outdatedVolumes.includes(id));
+    return isGivenUp || job.stored.stopped === true ? 'reject' : 'leave';
+  }
+  if (isService(spec)) return verdictOfService(findings, job, found);
+  return verdictOfBatch(job, found, found.index + (finishedInRange(task) ?? 0));
+}
+
+/** A service keeps the volumes that it has gained since the backup in service. */
+function growForVolume(state: ControllerState, findings: Findings, job: Job, found: FoundTask): void {
+  const { spec } = job.stored;
+  const isBeyond = isService(spec) && spec.everyAgent !== true && found.index >= countOf(spec);
+  if (!isBeyond || usesOwnVolume(job, found) !== true || isChangedSince(findings, job.stored)) return;
+
+  amend(state, job, { spec: withChanges(spec, { count: found.index + 1 }) });
+}
+
+/**
+ * One-time work gets them in the order of their launches. A service gets the most useful first, and if it waits for
+ * unreachable agents, also the tasks that they had.
+ */
 function tasksToJudge({ unreachable }: ControllerState, findings: Findings, { stored: { spec } }: Job): FoundTask[] {
   const isAwaited = ({ task }: FoundTask): boolean =>
     task.agent === null && unreachable.has(task.agentId) && !findings.decided.has(task.id);
   const known = isService(spec) && waitsForAgents(spec) ? [...(findings.tasks.get(spec.name)?.values() ?? [])] : [];
 
   const tasks = [...foundTasks(findings, spec.name), ...known.filter(isAwaited)];
-  return tasks.sort((a, b) => launchMsIn(a.task.id) - launchMsIn(b.task.id));
+  if (!isService(spec)) return tasks.sort((a, b) => launchMsIn(a.task.id) - launchMsIn(b.task.id));
+
+  const isEnding = ({ task }: FoundTask): number => Number(task.state === 'TASK_KILLING');
+  return tasks.sort((a, b) => isEnding(a) - isEnding(b) || versionOf(b) - versionOf(a));
 }
 
 /** Returns whether the job has adopted a task. */
@@ -112,7 +171,7 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
     // The status that has split this range was acknowledged after the backup, and is not sent again.
     if (known !== undefined && hasTrailers(known) && finishedInRange(task) !== null) dropRange(state, known);
 
-    const verdict = state.byTask.has(task.id) ? null : verdictOn(state, job, found);
+    const verdict = state.byTask.has(task.id) ? null : verdictOn(state, findings, job, found);
     if (verdict === 'leave') continue;
 
     // The job that replaces a lost one adopts the task again, and a held service compares it with its next version.
@@ -123,9 +182,10 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
     if (verdict !== 'adopt') continue;
 
     const isCurrent = !isService(spec) || isLost(spec) || runsSpec(spec, task.extras.labels) === true;
-    const isReturned = !isCurrent && !isOutdated(spec) && job.stored.changedMs <= findings.restoredMs;
+    const isReturned = !isCurrent && !isOutdated(spec) && !isChangedSince(findings, job.stored);
     if (isReturned) amend(state, job, { message: RETURNED, changeFailed: undefined });
 
+    growForVolume(state, findings, job, found);
     prepareLaunch(state, job, attemptsIn(task).at(-1)!);
     if (!isService(spec) && runsSpec(spec, task.extras.labels) === false) amend(state, job, { message: RUNS_LATER });
 
@@ -209,26 +269,6 @@ function endWait(state: ControllerState, findings: Findings, job: Job, effects: 
   if (spec.schedule !== undefined) resumeSchedule(state, job, effects);
 }
 
-/** A later volume replaces that of the backup, which may have been lost or deleted since. */
-function adoptVolumes(state: ControllerState, findings: Findings, job: Job): void {
-  const { spec } = job.stored;
-  if (spec.volume === undefined) return;
-
-  for (const found of likeliestVolumes(state, findings, job)) {
-    const { id, index } = found;
-    const { volumes = [] } = job.stored;
-    const own = volumes.find((volume) => volume.index === index);
-    const isLatest = own === undefined || launchMsIn(idOf(own)) < launchMsIn(id);
-    if (!isLatest) continue;
-
-    const others = volumes.filter((volume) => volume !== own);
-    amend(state, job, { volumes: [...others, storedVolumeOf(found)] });
-
-    const instance = job.instances.get(index);
-    if (instance !== undefined) updateRequest(state, instance);
-  }
-}
-
 function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes } }: Job): boolean {
   const { isInGrace, isSettled, areAgentsAwaited, restoredMs } = findings;
   const mayLackVolumes = spec.volume !== undefined && volumes === undefined;
@@ -238,7 +278,7 @@ function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes }
 /** Services need their instances at once. Other jobs wait for the grace period, to see most evidence together. */
 function adoptAll(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): [Job, boolean] {
   const { spec } = job.stored;
-  adoptVolumes(state, findings, job);
+  reviewVolumes(state, job, effects);
   if (!isService(spec)) return findings.isInGrace ? [job, false] : catchUp(state, findings, job, effects);
 
   widenLost(
@@ -246,7 +286,6 @@ function adoptAll(state: ControllerState, findings: Findings, job: Job, effects:
     job,
     foundTasks(findings, spec.name).flatMap(({ task }) => attemptsIn(task)),
   );
-  keepLaterVersion(state, findings, job, effects);
   return [job, adoptTasks(state, findings, job, effects)];
 }
 

@@ -140,8 +140,8 @@ export function beginLatestRun(
 }
 
 function repeatJob(state: ControllerState, { stored, versions }: Job, { number, revision, beginMs, key }: JobRun): Job {
-  const { spec, principal, credential, volumes, version } = stored;
-  const kept = defined({ principal, credential, volumes, key, number: number || undefined });
+  const { spec, id, principal, credential, volumes, outdatedVolumes, version } = stored;
+  const kept = defined({ id, principal, credential, volumes, outdatedVolumes, key, number: number || undefined });
   const job = addJob(state, { spec, ...kept, revision, version: version + 1, createdMs: beginMs, changedMs: beginMs });
 
   job.versions = versions;

@@ -1,12 +1,12 @@
 /**
- * A task from before a restore ends only if the registry knows that its job was deleted. So the registry, and its
- * backups, keep the jobs that users delete while an agent may have an unreported task of them.
+ * A task whose launch the registry has lost ends only if the registry knows that its job was deleted. So a restored
+ * registry, and its backups, keep the jobs that users delete while an agent may have an unreported task of them.
  */
 import { defined } from '../../../base/defined.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { isService } from '../policies.js';
 import { type ControllerState, type Job, roleOf } from '../state.js';
-import { addDeleted, type Findings, foundTasks } from './findings.js';
+import { addDeleted, type Findings, type FoundTask, foundTasks } from './findings.js';
 
 /** For this time after a restore, agents that the backup lacks are expected. */
 const UNKNOWN_AGENTS_MS = 14 * 86_400_000;
@@ -18,30 +18,24 @@ function hasSilentAgents({ agents, unreachable }: ControllerState): boolean {
 }
 
 /** A later one-time job is other work than an earlier one of its name, and so is what a job has not taken. */
-function ownsEarlierTasks(findings: Findings, { stored: { spec, createdMs } }: Job): boolean {
-  const isLater = createdMs > findings.restoredMs && !isService(spec);
-  const hasLeftTasks = foundTasks(findings, spec.name).some(
-    ({ task }) => !isTerminal(task.state) && !findings.decided.has(task.id),
-  );
-  return !isLater && !hasLeftTasks;
+function ownsLostTasks(findings: Findings, { stored: { spec } }: Job): boolean {
+  const isLeft = ({ task }: FoundTask): boolean => !isTerminal(task.state) && !findings.decided.has(task.id);
+  return isService(spec) && !foundTasks(findings, spec.name).some(isLeft);
 }
 
 /** Call it when a user deletes a job. */
 export function noteDeletion(state: ControllerState, job: Job): void {
-  const { findings, nowMs, principal, driver } = state;
-  const isRecent = findings !== null && nowMs <= findings.restoredMs + UNKNOWN_AGENTS_MS;
-  const lastLaunchMs = isRecent && ownsEarlierTasks(findings, job) ? findings.lastLaunchMs : undefined;
-  if (lastLaunchMs === undefined && !hasSilentAgents(state)) return;
+  const { findings, nowMs, principal } = state;
+  const { id, spec } = job.stored;
+  if (findings === null || id === undefined) return;
+  if (nowMs > findings.restoredMs + UNKNOWN_AGENTS_MS && !hasSilentAgents(state)) return;
 
   const role = roleOf(job);
-  const identity = defined({
+  const scope = defined({
     principal: state.mayManage(role) ? undefined : (principal ?? ''),
-    number: job.stored.number,
-    frameworkId: driver.frameworkId ?? undefined,
-    lastLaunchMs,
+    generation: ownsLostTasks(findings, job) ? findings.generation : undefined,
   });
-  const deleted = { name: job.stored.spec.name, role, ...identity };
-
+  const deleted = { name: spec.name, role, id, ...scope };
   state.deletedJobs.push(deleted);
-  if (findings !== null) addDeleted(findings.deleted, deleted);
+  addDeleted(findings.deleted, deleted);
 }

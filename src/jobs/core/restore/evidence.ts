@@ -6,13 +6,14 @@ import { launchMsIn } from '../../../protocol/launch-time.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { rangeIdsOf, rangeOf } from '../../../protocol/messages/ranges.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
+import type { VolumeUse } from '../../../protocol/messages/volume-use.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
 import { CORRECTION_MS } from '../policies.js';
 import { type JobRun, type Labels, runIn } from './job-run.js';
 import type { JobNote, Mark } from './notes.js';
-import { stampIn } from './task-stamp.js';
+import { numberLabelOf, stampIn } from './task-stamp.js';
 
 /** An index has begun with this task. */
 export interface Attempt {
@@ -33,17 +34,9 @@ export interface Attempt {
   readonly amounts?: Quantities;
 }
 
-/** A version of a service has begun to use the volume of an index. */
-export interface VolumeUse extends Pick<Attempt, 'id' | 'agentId'> {
-  /** The number of its job, and its `workHashOf`; null if they are not known. */
-  readonly number: number | null;
-  readonly specHash: string | null;
-  readonly isRunning: boolean;
-}
-
 export interface Evidence {
-  /** The latest one of each index, according to the history. */
-  readonly volumeUses: Map<number, VolumeUse>;
+  /** By index. Releases until 0.7.0 noted the uses of volumes in the history, and not on the agents. */
+  readonly volumeUses: Map<number, Pick<VolumeUse, 'taskId' | 'labels'> & Pick<Attempt, 'agentId'>>;
   readonly attempts: Map<TaskId, Attempt>;
   /** The latest one. */
   note: JobNote | null;
@@ -94,7 +87,7 @@ function certaintyOf({ end }: Attempt): number {
 
 export function addAttempt(all: AllEvidence, name: string, attempt: Attempt): void {
   const { attempts } = evidenceFor(all, name);
-  noteOwner(all, attempt.principal, stampIn(attempt.labels ?? [])?.number ?? 0);
+  noteOwner(all, attempt.principal, stampIn(attempt.labels ?? []).number);
 
   const known = attempts.get(attempt.id);
   if (known === undefined) return void attempts.set(attempt.id, attempt);
@@ -104,8 +97,9 @@ export function addAttempt(all: AllEvidence, name: string, attempt: Attempt): vo
 }
 
 function addVolumeUses({ volumeUses }: Evidence, { run: { number }, specHash, marks }: JobNote): void {
-  for (const { taskId: id, agentId } of marks.filter((mark) => mark.type === 'launched')) {
-    volumeUses.set(rangeIdsOf(id)!.first, { id, agentId, number, specHash, isRunning: false });
+  const labels = [numberLabelOf(number), ...(specHash === null ? [] : [{ key: SPEC_HASH_LABEL, value: specHash }])];
+  for (const { taskId, agentId } of marks.filter((mark) => mark.type === 'launched')) {
+    volumeUses.set(rangeIdsOf(taskId)!.first, { taskId, agentId, labels });
   }
 }
 

@@ -4,17 +4,14 @@
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/launch-time.js';
-import type { Resource } from '../../../protocol/messages/common.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import type { JobOperation, JobRegistry } from '../../../protocol/stored/jobs.js';
+import type { JobOperation, JobRegistry, StoredJob } from '../../../protocol/stored/jobs.js';
 import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
-import { resourcesToMessages } from '../../../resources/message-form.js';
-import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
-import { stampIn } from './task-stamp.js';
+import { isKnownLaunch, type KnownLaunches, type Stamp, stampIn } from './task-stamp.js';
 
 /**
  * A restored master starts nothing until its first list of the agents after this time: those that have joined after the
@@ -25,9 +22,6 @@ export const RESTORE_GRACE_MS = 7_500;
 /** So many numbers count as given in each second since the backup. Then two restores of one backup differ, too. */
 const LOST_NUMBERS_PER_SECOND = 10;
 
-/** No clock is further ahead. An id with a later date is a user's own word, as in the volume `db.0.snapshot`. */
-const MOST_AHEAD_MS = 366 * 86_400_000;
-
 interface Found {
   readonly index: number;
   readonly principal: string | null;
@@ -37,20 +31,19 @@ interface Found {
 export interface FoundTask extends Found {
   /** The master's record, which has its present state. */
   readonly task: Task;
-}
-
-export interface FoundVolume extends Found {
-  readonly id: string;
-  readonly agent: Agent;
-  readonly resource: Resource;
+  /** The registry has stored its launch. */
+  readonly isKnown: boolean;
 }
 
 export interface Findings extends AllEvidence {
+  /** Tasks with a lower generation in their stamp are from before the restore. It may grow in the grace period. */
+  generation: number;
+  readonly known: KnownLaunches;
   /** The backup was made at this time or later. */
   readonly backupMs: number;
   /**
-   * Ids up to this date are from before the restore, and new ones are later. It is after `restoredMs` if a clock that
-   * was ahead has dated an id.
+   * For the replay of one-time work: ids up to this date are from before the restore, and new ones are later. It is
+   * after `restoredMs` if a clock that was ahead has dated an id.
    */
   lastLaunchMs: number;
   /** The numbers that jobs may have got between backup and restore. */
@@ -75,14 +68,12 @@ export interface Findings extends AllEvidence {
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
   /** The statuses that call tasks of the backup lost. They count only if no agent reports the real end. */
   readonly missing: Map<TaskId, TaskStatus>;
+  /** The tasks from before the restore that agents have reported. */
+  readonly predating: Set<TaskId>;
   /** The tasks that a job has adopted or rejected. The usual rules apply to them. */
   readonly decided: Set<TaskId>;
   /** Rejected tasks that the controller of their framework has yet to kill. */
   readonly rejected: Set<Task>;
-  /** By the name of their job and by id; also those that their job has. */
-  readonly volumes: Map<string, Map<string, FoundVolume>>;
-  /** The ids of the volumes that this leader has seen in use, except by deleted jobs, and the number of that job. */
-  readonly mounted: Map<string, number>;
   /** The framework of the tasks of each principal. */
   readonly frameworks: Map<string | null, FrameworkId>;
 }
@@ -92,13 +83,14 @@ export function addDeleted(deleted: Findings['deleted'], job: DeletedJob): void 
 }
 
 /** Null if the registry was never restored. */
-export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobRegistry): Findings | null {
+export function createFindings(registry: JobRegistry, known: KnownLaunches): Findings | null {
+  const { restore, lateAgents, jobs, lastNumber } = registry;
   if (restore === undefined) return null;
 
   const deleted: Findings['deleted'] = new Map();
   for (const job of lateAgents?.deleted ?? []) addDeleted(deleted, job);
 
-  const { atMs, settled = false } = restore;
+  const { atMs, generation = Math.floor(atMs), settled = false } = restore;
   const changes = [...jobs.values()].flatMap(({ job }) =>
     job.changedMs > atMs || isLost(job.spec) ? [] : job.changedMs,
   );
@@ -109,6 +101,8 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
 
   return {
     restoredMs: atMs,
+    generation,
+    known,
     backupMs,
     lastLaunchMs: Math.max(atMs, lateAgents?.lastLaunchMs ?? 0),
     skipped: { first, last: 0 },
@@ -126,10 +120,9 @@ export function createFindings({ restore, lateAgents, jobs, lastNumber }: JobReg
     isUnstored: false,
     tasks: new Map(),
     missing: new Map(),
+    predating: new Set(),
     decided: new Set(),
     rejected: new Set(),
-    volumes: new Map(),
-    mounted: new Map(),
     frameworks: new Map(),
   };
 }
@@ -168,59 +161,67 @@ function noteLaunch(findings: Findings, id: string): void {
 /** Whether a task that no instance has must keep running, because a job may still adopt it. */
 export function isUndecided(findings: Findings | null, taskId: TaskId): boolean {
   if (findings === null || findings.decided.has(taskId)) return false;
-
-  const owner = ownerIn(taskId);
-  return owner !== null && (predatesRestore(findings, taskId) || findings.tasks.get(owner.name)?.has(taskId) === true);
+  return findings.predating.has(taskId) || (findings.isInGrace && ownerIn(taskId) !== null);
 }
 
-/** Another registry may have given the same number, but not in the same framework. */
-function isOfDeletedJob(findings: Findings, name: string, { id, role, framework, extras }: Task): boolean {
-  const { principal = '' } = framework.info;
-  const hasItsNumber = ({ frameworkId, number = 0 }: DeletedJob): boolean =>
-    frameworkId === framework.id && number === stampIn(extras.labels)?.number;
-  const isEarlier = (job: DeletedJob): boolean =>
-    job.role === role && (job.principal ?? principal) === principal && launchMsIn(id) <= (job.lastLaunchMs ?? -1);
+/** Whether a user has changed a job since the last restore; true if there was none. */
+export function isChangedSince(findings: Findings | null, { generation = 0 }: StoredJob): boolean {
+  return findings === null || generation === findings.generation;
+}
 
-  const deleted = findings.deleted.get(name) ?? [];
-  return deleted.some((job) => hasItsNumber(job) || isEarlier(job));
+/** A task whose launch the registry knows belongs to a deleted job if its name is free. */
+function isOfDeletedJob(findings: Findings, name: string, { id, role, framework, extras }: Task): boolean {
+  const { known, deleted, generation } = findings;
+  const { principal = '' } = framework.info;
+  const stamp = stampIn(extras.labels);
+  if (isKnownLaunch(known, name, id, stamp) && known.find(name) === undefined) return true;
+
+  const ownsLostTasks = (job: DeletedJob): boolean =>
+    job.generation === generation &&
+    stamp.generation < generation &&
+    job.role === role &&
+    (job.principal ?? principal) === principal;
+  return (deleted.get(name) ?? []).some((job) => job.id === stamp.jobId || ownsLostTasks(job));
+}
+
+/** Only the date can place a task of a release that stamped none. */
+export function isBeforeRestore(findings: Findings, taskId: string, { leadership, generation }: Stamp): boolean {
+  if (leadership === null) return predatesRestore(findings, taskId);
+  return findings.isInGrace || generation < findings.generation;
+}
+
+function tasksBeforeRestore(findings: Findings, { tasks }: Agent): Task[] {
+  const isOfJob = ({ id, framework }: Task): boolean => framework.info.runsJobs === true && ownerIn(id) !== null;
+  return [...tasks].filter((task) => isOfJob(task) && isBeforeRestore(findings, task.id, stampIn(task.extras.labels)));
+}
+
+/** Protects the tasks of an agent that has just reported, until its first list lets the jobs judge them. */
+export function notePredating(findings: Findings, agent: Agent): void {
+  for (const { id } of tasksBeforeRestore(findings, agent)) findings.predating.add(id);
 }
 
 /** Notes what an agent has. Ended tasks count until their status is acknowledged. */
 export function collectFindings(findings: Findings, agent: Agent): void {
-  const { tasks, volumes, frameworks } = findings;
-  for (const task of agent.tasks) {
-    const { id, framework, role } = task;
-    const owner = framework.info.runsJobs === true ? ownerIn(id) : null;
-    if (owner === null) continue;
-
-    const { name, index } = owner;
+  const { tasks, frameworks } = findings;
+  for (const task of tasksBeforeRestore(findings, agent)) {
+    const { id, framework, role, extras } = task;
+    const { name, index } = ownerIn(id)!;
     noteLaunch(findings, id);
+    findings.predating.add(id);
     if (isOfDeletedJob(findings, name, task)) {
       findings.decided.add(id);
       tasks.get(name)?.delete(id);
-    } else {
-      const number = stampIn(task.extras.labels)?.number ?? 0;
-      for (const volume of volumeIdsIn(task.resources)) findings.mounted.set(volume, number);
     }
 
     // The master has new records for the tasks of an agent that was unreachable. They replace those that are kept here.
-    if (!isUndecided(findings, id) && tasks.get(name)?.has(id) !== true) continue;
+    if (findings.decided.has(id) && tasks.get(name)?.has(id) !== true) continue;
 
     const principal = framework.info.principal ?? null;
+    const isKnown = isKnownLaunch(findings.known, name, id, stampIn(extras.labels));
     for (const attempt of attemptsIn(task)) addAttempt(findings, name, attempt);
     if (!frameworks.has(principal)) frameworks.set(principal, framework.id);
-    tasks.set(name, (tasks.get(name) ?? new Map<TaskId, FoundTask>()).set(id, { task, index, principal, role }));
-  }
-
-  for (const resource of resourcesToMessages(agent.checkpointed)) {
-    const { id = '', principal = null } = resource.disk?.persistence ?? {};
-    const owner = ownerIn(id);
-    if (owner === null || !predatesRestore(findings, id)) continue;
-
-    if (launchMsIn(id) <= findings.restoredMs + MOST_AHEAD_MS) noteLaunch(findings, id);
-    const role = resource.reservations?.at(-1)?.role ?? '*';
-    const volume = { id, agent, resource, index: owner.index, principal, role };
-    volumes.set(owner.name, (volumes.get(owner.name) ?? new Map<string, FoundVolume>()).set(id, volume));
+    const found = { task, index, principal, role, isKnown };
+    tasks.set(name, (tasks.get(name) ?? new Map<TaskId, FoundTask>()).set(id, found));
   }
 }
 
@@ -229,7 +230,9 @@ function collectCompleted(findings: Findings, { reports }: MasterState): boolean
   const tasks = reports.ofJobs?.splice(0) ?? [];
   for (const task of tasks) {
     const owner = ownerIn(task.id);
-    if (owner === null || (findings.isSettled && !predatesRestore(findings, task.id))) continue;
+    const stamp = stampIn(task.extras.labels);
+    if (findings.isInGrace) findings.generation = Math.max(findings.generation, stamp.generation + 1);
+    if (owner === null || (findings.isSettled && !isBeforeRestore(findings, task.id, stamp))) continue;
     if (isOfDeletedJob(findings, owner.name, task)) continue;
 
     for (const attempt of attemptsIn(task)) addAttempt(findings, owner.name, attempt);
@@ -251,7 +254,7 @@ function updateUnreported(findings: Findings, { recoveredAgents, settings }: Mas
   return findings.unreported.length !== before?.length;
 }
 
-/** Ends the waits whose time is over, and forgets the volumes of removed agents. Returns whether there is news. */
+/** Ends the waits whose time is over. Returns whether there is news. */
 export function updateFindings(
   findings: Findings,
   master: MasterState,
@@ -267,13 +270,6 @@ export function updateFindings(
   findings.isUnstored ||= isSettled ? hasReports : findings.isSettled && findings.unreported!.length > 0;
 
   const hasResults = collectCompleted(findings, master);
-
-  for (const volumes of findings.volumes.values()) {
-    for (const { id, agent } of volumes.values()) {
-      const mayExist = master.agents.get(agent.id) === agent || master.unreachableAgents.has(agent.id);
-      if (!mayExist) volumes.delete(id);
-    }
-  }
   return hasResults || hasReports || isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
 }
 
@@ -282,16 +278,8 @@ export function foundTasks({ tasks }: Findings, name: string): FoundTask[] {
   return [...(tasks.get(name)?.values() ?? [])].filter(({ task }) => task.agent !== null);
 }
 
-/** The volumes of a job that are not destroyed. */
-export function foundVolumes({ volumes }: Findings, name: string): FoundVolume[] {
-  const exists = ({ id, agent }: FoundVolume): boolean =>
-    agent.checkpointed.lots.some(({ descriptor }) => descriptor.disk?.persistence?.id === id);
-  return [...(volumes.get(name)?.values() ?? [])].filter(exists);
-}
-
-/** The names of the jobs of which agents have a running task or a volume that `isVisible` accepts. */
+/** The names of the jobs of which agents have a running task that `isVisible` accepts. */
 export function foundNames(findings: Findings, isVisible: (found: Found) => boolean): string[] {
   const runs = (found: FoundTask): boolean => !isTerminal(found.task.state) && isVisible(found);
-  const names = [...new Set([...findings.tasks.keys(), ...findings.volumes.keys()])];
-  return names.filter((name) => foundTasks(findings, name).some(runs) || foundVolumes(findings, name).some(isVisible));
+  return [...findings.tasks.keys()].filter((name) => foundTasks(findings, name).some(runs));
 }

@@ -1,16 +1,19 @@
 /**
- * After a restore, an index gets no new volume while an agent of the backup has not reported: that may have its data.
- * The other indices of its job start as usual.
+ * An index gets no new volume beside a kept one that it cannot take yet. After a restore, it also waits for the agents of
+ * the backup: they may have its data. The indices that have their volumes start as usual.
  */
 import { type ControllerState, hostOf, type Job, volumeOf } from '../state.js';
 import { listOf } from './unadopted.js';
 
-export function withholdsVolumes({ findings }: ControllerState, { stored }: Job): boolean {
-  return stored.spec.volume !== undefined && findings !== null && findings.unreported?.length !== 0;
+export function withholdsVolumes({ findings }: ControllerState, { stored, awaitedVolume }: Job): boolean {
+  const awaitsAgents = findings !== null && findings.unreported?.length !== 0;
+  return stored.spec.volume !== undefined && (awaitsAgents || awaitedVolume !== undefined);
 }
 
 /** Names the agents that an instance waits for; empty if none does. */
 export function withheldVolumeText(state: ControllerState, job: Job): string {
+  if (job.awaitedVolume !== undefined) return job.awaitedVolume;
+
   const awaited = withholdsVolumes(state, job) ? (state.findings!.unreported ?? []) : [];
   const hosts = awaited.map((id) => `${hostOf(state, id)} (agent ${id})`);
   const waiting = hosts.length === 0 ? undefined : [...job.ready].find((one) => volumeOf(one) === undefined);

@@ -16,7 +16,7 @@ import { SPEC_HASH_LABEL } from '../changed-fields.js';
 import { checkJob, MAX_COUNT } from '../check-job.js';
 import { startAfresh } from '../instance-calls.js';
 import { addJob } from '../lifecycle.js';
-import { isNumberName, skipNumbers, takeNumbers } from '../numbers.js';
+import { isNumberName, newJobId, skipNumbers, takeNumbers } from '../numbers.js';
 import { hasIndex, isLost, isService, numbersOf } from '../policies.js';
 import { amend, type ControllerState, type Job, wantedCount } from '../state.js';
 import { matchCount } from '../update.js';
@@ -25,6 +25,7 @@ import { type Attempt, latestHash, latestRun } from './evidence.js';
 import type { JobRun } from './job-run.js';
 import type { JobNote } from './notes.js';
 import { noteInputsUsed } from './replay.js';
+import { stampIn } from './task-stamp.js';
 
 /** What the label of a task and a note both know of a job. */
 function fieldsOf({ role, user, amounts, labels }: Attempt): JobNote['fields'] {
@@ -105,6 +106,7 @@ export function addLostJob(
   const owner = defined({ principal: state.principal ?? undefined, key: run?.key });
   const job = addJob(state, {
     spec,
+    id: witness?.labels == null ? newJobId(state, number) : stampIn(witness.labels).jobId,
     number,
     ...owner,
     revision: run?.revision ?? 1,

@@ -1,7 +1,6 @@
 /**
  * What the history notes of one-time jobs and schedules. Ended tasks say most of what has happened, but not that a job
  * was accepted, stopped before its start, or has a task that may never be reported. A restore reads the notes again.
- * Of services, only launches on volumes are noted.
  */
 import type { JobChanges } from '../../../protocol/live-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
@@ -26,6 +25,7 @@ export interface JobNote {
   /** The adjustable fields that the job has, such as `hold`. Absent from masters before 0.5.0. */
   readonly settings?: JobChanges;
   readonly specHash: string | null;
+  /** Only until 0.7.0, for launches on volumes. */
   readonly isOfService?: true | undefined;
   readonly changedMs: number;
   readonly isStopped: boolean;

@@ -2,7 +2,7 @@
 import { defined } from '../../../base/defined.js';
 import { ADJUSTABLE_FIELDS, type JobChanges } from '../../../protocol/live-fields.js';
 import { workHashOf } from '../changed-fields.js';
-import { isBatch, isService } from '../policies.js';
+import { isBatch } from '../policies.js';
 import { type ControllerState, type Instance, type Job, lastRunOf } from '../state.js';
 import { runOf } from './job-run.js';
 import type { IndexChange, JobNote, Mark } from './notes.js';
@@ -47,7 +47,6 @@ function noteOf(state: ControllerState, job: Job): JobNote {
     fields: defined({ role, user, resources, labels }),
     settings: settingsOf(spec),
     specHash: workHashOf(spec),
-    isOfService: isService(spec) || undefined,
     changedMs,
     isStopped: stopped,
     after: latestLaunch(state),

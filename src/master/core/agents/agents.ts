@@ -106,6 +106,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     capabilities: new Set(call.capabilities ?? NO_CAPABILITIES),
     total: registeredTotal(call, checkpointed),
     checkpointed,
+    volumeUses: new Map(call.volumeUses?.map((use) => [use.volumeId, use])),
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],
     confines: call.confines ?? false,

@@ -7,6 +7,7 @@ import { storeInRegistry } from '../registry-writes.js';
 import { info } from '../send.js';
 import type { MasterState } from '../state.js';
 import { closeLink, disconnectAgent, type Registration } from './agents.js';
+import { type Claimant, conflictsIn } from './claimants.js';
 
 /** The id of the master that has admitted the first agent. It is random, yet the same registry always gives the same. */
 function newClusterId({ recoveredAgents, settings }: MasterState): string {
@@ -17,7 +18,7 @@ function newClusterId({ recoveredAgents, settings }: MasterState): string {
 /** New machines may reach a rebuilt master before the former agents do. The id that they get has to yield. */
 function isProvisional(state: MasterState): boolean {
   const { cluster, nowMs, electedMs, settings, frameworks, completedFrameworks, identities } = state;
-  if (!cluster.isNew || nowMs >= (electedMs ?? 0) + settings.agentReregisterTimeoutMs) return false;
+  if (cluster.source !== 'new' || nowMs >= (electedMs ?? 0) + settings.agentReregisterTimeoutMs) return false;
 
   const all = [...frameworks.values(), ...completedFrameworks.values()];
   const hasRunTasks = all.some(({ tasks, completedTasks }) => tasks.size + completedTasks.size > 0);
@@ -25,9 +26,14 @@ function isProvisional(state: MasterState): boolean {
 }
 
 /** The registered agents register again. Each then takes the new id, or is refused for its tasks and volumes. */
-export function setClusterId(state: MasterState, id: string, effects: MasterEffect[]): void {
+export function setClusterId(
+  state: MasterState,
+  id: string,
+  source: MasterState['cluster']['source'],
+  effects: MasterEffect[],
+): void {
   const isChange = state.cluster.id !== null;
-  state.cluster = { id, isNew: false };
+  state.cluster = { id, source };
   storeInRegistry(state, { type: 'SET_CLUSTER_ID', clusterId: id }, { type: 'record' }, effects);
   if (!isChange) return;
 
@@ -47,16 +53,20 @@ export function settleClusterId(state: MasterState, { clusterId }: Registration,
   if (clusterId === undefined || clusterId === id) return;
 
   if (clusterId !== '') {
-    if (id === null || isProvisional(state)) setClusterId(state, clusterId, effects);
+    if (id === null || isProvisional(state)) setClusterId(state, clusterId, 'agent', effects);
   } else if (id === null) {
-    setClusterId(state, newClusterId(state), effects);
-    state.cluster.isNew = true;
+    setClusterId(state, newClusterId(state), 'new', effects);
   }
 }
 
 /** The id of an agent's cluster, if that is not this one. */
 export function otherClusterOf({ cluster }: MasterState, { clusterId = '' }: Registration): string | undefined {
   return clusterId === '' || clusterId === cluster.id ? undefined : clusterId;
+}
+
+/** The waiting machines that may be the true members, since the id is only that of the agent that came first. */
+export function dissentersIn({ cluster, claimants }: MasterState): Claimant[] {
+  return cluster.source === 'agent' ? conflictsIn(claimants).filter((one) => one.otherCluster !== undefined) : [];
 }
 
 /** The field of a response that tells an agent the id. */

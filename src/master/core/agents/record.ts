@@ -53,6 +53,9 @@ export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEf
   const volumes = volumesIn(resourcesToMessages(agent.checkpointed));
   const identity = token === undefined ? { volumes } : { token, volumes };
   state.identities.set(agent.id, identity);
+  if (volumes.length !== before?.volumes.length || volumes.some(({ id }, at) => id !== before.volumes[at]!.id)) {
+    state.volumeChanges++;
+  }
   if (!isStored(before) && !isStored(identity)) return;
 
   const stored = isStored(identity) ? identity : null;

@@ -96,7 +96,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
         const id = matches[0]?.otherCluster;
         if (id === undefined) return { status: 400, body: `'${keep}' is not a machine of another cluster` };
 
-        setClusterId(state, id, effects);
+        setClusterId(state, id, 'operator', effects);
         return DONE;
       }
 

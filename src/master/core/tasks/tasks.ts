@@ -4,10 +4,12 @@
  */
 import { defined } from '../../../base/defined.js';
 import { withRedactedCommand } from '../../../protocol/messages/redact-command.js';
+import { volumeUseOf } from '../../../protocol/messages/volume-use.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
+import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { taskUpdated } from '../changes.js';
 import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
@@ -131,6 +133,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   agent.tasks.add(task);
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
+  if (!agent.checkpointed.isEmpty && framework.info.runsJobs === true) noteVolumeUses(agent, task);
 
   // Report a new launch to the scheduler, which checks whether it has overtaken a waiting request. The test for
   // TASK_STAGING leaves out the running tasks of a reregistering agent. Those are not new, and an allocator call for
@@ -141,6 +144,13 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
 
   if (!hasReleasedResources(state)) countUse(master, task, 1);
   return task;
+}
+
+/** An ended task that an agent reports may be earlier than the use that it has recorded. */
+function noteVolumeUses({ volumeUses }: Agent, { id: taskId, resources, extras: { labels = [] }, state }: Task): void {
+  for (const id of volumeIdsIn(resources)) {
+    if (!hasReleasedResources(state) || !volumeUses.has(id)) volumeUses.set(id, volumeUseOf(id, { taskId, labels }));
+  }
 }
 
 /** The status without its data, uuid and task id. */

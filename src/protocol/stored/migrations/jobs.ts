@@ -14,6 +14,8 @@ import {
   type StoredInstance,
   type StoredJob,
 } from '../jobs.js';
+import type { Registry } from '../registry.js';
+import { formerLeaderships, stampFields } from './stamps.js';
 
 const FAILED_WITH = /^it was stopped with its gang, since instance (\d+) /;
 
@@ -75,10 +77,11 @@ function missingFields(entry: JobEntry, registry: JobRegistry): Partial<StoredJo
 }
 
 /** Changes the jobs, and returns these changes. */
-export function migrateJobs(registry: JobRegistry): JobOperation[] {
-  const operations: JobOperation[] = [];
+export function migrateJobs(whole: Registry): JobOperation[] {
+  const { jobs: registry } = whole;
+  const operations = formerLeaderships(whole);
   for (const [name, entry] of registry.jobs) {
-    const fields = missingFields(entry, registry);
+    const fields = { ...missingFields(entry, registry), ...stampFields(entry, whole) };
     if (Object.keys(fields).length > 0) operations.push({ type: 'SET_JOB', job: { ...entry.job, ...fields } });
 
     const instances = [...entry.instances.values()]

@@ -5,6 +5,7 @@
 import type { Fields } from '../../../base/fields.js';
 import { LATE_AGENTS } from '../jobs.js';
 import { decodeEntry, parseEntry } from '../registry-entries.js';
+import { formerJobId } from './stamps.js';
 
 /** 0.7.0 stored the late agents as the script of this entry, which 0.6.0 ignored. */
 const DISGUISED_LATE_AGENTS = 'shared/late-agents';
@@ -31,6 +32,16 @@ function splitPrevious(stored: unknown): { readonly job: Fields; readonly versio
   return { job, version: { revision, spec, healthy: true, replacedMs: job['changedMs'] } };
 }
 
+/** Deleted jobs were known by their number and by dates. */
+function withIds(deleted: unknown): unknown {
+  if (!Array.isArray(deleted)) return deleted;
+
+  return deleted.map((job) => {
+    const { number, frameworkId: _frameworkId, lastLaunchMs: _lastLaunchMs, ...rest } = fieldsOf(job);
+    return { ...rest, id: formerJobId(Number(number ?? 0)) };
+  });
+}
+
 /** Entries that need no change keep their bytes. Throws MeteError REGISTRY_CORRUPT with `location`. */
 export function migrateEntries(stored: ReadonlyMap<string, Uint8Array>, location: string): Map<string, Uint8Array> {
   const entries = new Map(stored);
@@ -40,7 +51,9 @@ export function migrateEntries(stored: ReadonlyMap<string, Uint8Array>, location
       entries.set(key, encode(head));
     } else if (key === DISGUISED_LATE_AGENTS) {
       entries.delete(key);
-      entries.set(LATE_AGENTS, encoder.encode(decodeEntry('shared', key, value, location).script));
+      const script = encoder.encode(decodeEntry('shared', key, value, location).script);
+      const late = fieldsOf(parseEntry(key, script, location));
+      entries.set(LATE_AGENTS, encode({ ...late, deleted: withIds(late['deleted']) }));
     } else if (key.startsWith('job/')) {
       const split = splitPrevious(parseEntry(key, value, location));
       if (split === null) continue;
@@ -66,5 +79,7 @@ export function migrateSnapshot(snapshot: unknown): unknown {
 /** The snapshot in a backup. 0.7.0 wrote the deleted jobs beside it. */
 export function migrateBackup({ registry, deletedJobs }: Fields): unknown {
   const snapshot = migrateSnapshot(registry);
-  return deletedJobs === undefined ? snapshot : { ...fieldsOf(snapshot), lateAgents: { deleted: deletedJobs } };
+  return deletedJobs === undefined
+    ? snapshot
+    : { ...fieldsOf(snapshot), lateAgents: { deleted: withIds(deletedJobs) } };
 }

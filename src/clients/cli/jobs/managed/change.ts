@@ -1,27 +1,16 @@
-/** `mete scale|restart|stop|retry|hold|release|requeue|signal|rollback|delete|wait`: change jobs, and wait for them. */
+/** `mete scale|restart|stop|retry|hold|release|requeue|signal|rollback|wait`: change jobs, and wait for them. */
 import { defined } from '../../../../base/defined.js';
-import { invalid, MeteError } from '../../../../base/errors.js';
+import { MeteError } from '../../../../base/errors.js';
 import { timeoutSignal } from '../../../../base/long-timer.js';
-import { pendingStopText, type VolumeView } from '../../../../protocol/job-responses.js';
-import { hasEnded } from '../../../columns/jobs.js';
+import { pendingStopText } from '../../../../protocol/job-responses.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { cancellable } from '../../interrupts.js';
 import { findTarget } from '../../lookup/find-object.js';
 import type { MasterClient } from '../../master-client.js';
-import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
-import {
-  changeJob,
-  findJob,
-  isSettled,
-  type JobSummary,
-  type JobView,
-  nameOfJob,
-  readJob,
-  watchJob,
-} from './requests.js';
+import { changeJob, findJob, isSettled, type JobSummary, type JobView, nameOfJob, watchJob } from './requests.js';
 import { followersFirst } from './stop-order.js';
 
 export interface JobFlags extends ChangeFlags {
@@ -34,13 +23,10 @@ export interface JobFlags extends ChangeFlags {
   /** Of `signal`. */
   readonly signal?: string;
   readonly target?: string;
-  /** Of `delete`. */
-  readonly volumes?: boolean;
-  readonly keepVolumes?: boolean;
 }
 
 /** The error for a name that no job has: tasks and frameworks have another command. */
-async function explainMissing(error: unknown, request: MasterClient, name: string): Promise<unknown> {
+export async function explainMissing(error: unknown, request: MasterClient, name: string): Promise<unknown> {
   if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') return error;
   const isOther = await findTarget(request, ['task', 'framework'], name).then(
     () => true,
@@ -55,7 +41,7 @@ async function explainMissing(error: unknown, request: MasterClient, name: strin
 /** How long `stop` waits before it says so. */
 const NOTICE_MS = 15_000;
 
-async function untilStopped(name: string, flags: ClientFlags, context: CommandContext): Promise<JobSummary> {
+export async function untilStopped(name: string, flags: ClientFlags, context: CommandContext): Promise<JobSummary> {
   const notice = setTimeout(context.err, NOTICE_MS, `mete: waiting for instances to end; mete job ${name} lists them`);
   try {
     return await cancellable(({ signal }) => {
@@ -137,56 +123,6 @@ export async function changeJobs(
     const last = refusals.pop();
     for (const { message } of refusals) context.err(`mete: ${message}`);
     if (last !== undefined) throw last;
-  });
-}
-
-/** Destroys a volume with the permissions of the user, and releases its disk. */
-async function destroyVolume(request: MasterClient, volume: VolumeView): Promise<void> {
-  const agent = { agent_id: { value: volume.agent_id } };
-  await operatorCall(request, 'DESTROY_VOLUMES', { ...agent, volumes: [volume.resource] });
-  const { disk: _volume, ...disk } = volume.resource;
-  if (volume.reserved) await operatorCall(request, 'UNRESERVE_RESOURCES', { ...agent, resources: [disk] });
-}
-
-function volumeForbidden(name: string): MeteError {
-  const reason = 'you may not delete its volumes (ACLs destroy_volumes and unreserve_resources)';
-  const hint = 'ask the user who submitted it, or use --keep-volumes';
-  return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
-}
-
-/** Stops jobs that run, and removes them. */
-export async function deleteJobs(names: readonly string[], flags: JobFlags, context: CommandContext): Promise<void> {
-  const request = clientOf(flags, context);
-  if (flags.volumes === true && flags.keepVolumes === true) {
-    throw invalid('--keep-volumes', undefined, '--volumes is set, too', 'remove one of them');
-  }
-  const forgets = flags.volumes === true || flags.keepVolumes === true;
-  // Nothing is deleted if one of them is unknown or has data.
-  const jobs: JobView[] = [];
-  for (const text of names) {
-    const name = await nameOfJob(request, text, true);
-    const job = await readJob(request, name).catch(async (error: unknown) => {
-      throw await explainMissing(error, request, name);
-    });
-    if (job.versions === undefined) throw invalid('job', name, 'the master is too old to delete jobs', 'use mete stop');
-    const hint = 'add --volumes to delete their data, or --keep-volumes to leave them on the agents';
-    const hasVolumes = (job.volumes ?? []).length > 0;
-    if (hasVolumes && !forgets) throw invalid('job', name, 'it has volumes', hint);
-    if (hasVolumes && flags.volumes === true && job.may_delete_volumes === false) throw volumeForbidden(name);
-    jobs.push(job);
-  }
-  await reportChanges(flags, context, async (report) => {
-    for (const job of followersFirst(jobs)) {
-      const { name } = job;
-      if (!hasEnded(job)) await changeJob(request, name, 'stop');
-      await untilStopped(name, flags, context);
-      for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
-        await destroyVolume(request, volume);
-        report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
-      }
-      await changeJob(request, name, forgets ? 'delete?volumes=forget' : 'delete');
-      report(`deleted job ${name}`, { action: 'delete', kind: 'job', id: name });
-    }
   });
 }
 

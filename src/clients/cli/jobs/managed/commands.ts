@@ -12,6 +12,7 @@ import { flagReader } from '../../settings-flags.js';
 import type { ApplyFlags } from './apply.js';
 import type { JobFlags, WaitFlags } from './change.js';
 import { BALANCERS } from './balancer-formats.js';
+import type { DeleteFlags } from './delete.js';
 import type { ServicesFlags } from './services.js';
 import type { ShowJobFlags } from './show.js';
 
@@ -116,10 +117,10 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
     .description('stop jobs and remove them with their versions')
     .argument('<name...>')
     .option('--volumes', 'also delete their volumes, with all data')
-    .option('--keep-volumes', 'leave their volumes on the agents')
+    .option('--keep-volumes', 'leave their volumes on the agents, for later jobs of these names')
     .option(...JSON_CHANGES)
-    .action(async (names: string[], flags: JobFlags) => {
-      await (await import('./change.js')).deleteJobs(names, flags, context);
+    .action(async (names: string[], flags: DeleteFlags) => {
+      await (await import('./delete.js')).deleteJobs(names, flags, context);
     });
   withClientFlags(program.command('wait'))
     .summary('wait for jobs to end')

@@ -281,8 +281,9 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
   if (terminal.isTsv === true) return;
   if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
   if (versions.length > 1) out(`\n${versionTable(job, terminal)}`);
-  const shortId = shortIdsAmong(volumes.map(({ agent_id: id }) => id));
-  const volumeRows = volumes.map(({ index, id, agent_id: agent }) => [String(index), id, shortId(agent)]);
+  const withRivals = [...volumes, ...(job.rival_volumes ?? [])].sort((a, b) => a.index - b.index);
+  const shortId = shortIdsAmong(withRivals.map(({ agent_id: id }) => id));
+  const volumeRows = withRivals.map(({ index, id, agent_id: agent }) => [String(index), id, shortId(agent)]);
   if (volumes.length > 0) out(`\n${printTable(['INDEX', 'VOLUME', 'AGENT'], volumeRows, terminal)}`);
   if (instances.length > 0) out(`\n${instanceTable(job, terminal)}`);
   const hidden = total - instances.length;

@@ -1,0 +1,59 @@
+/**
+ * Until 0.7.0, jobs had no ids, and tasks and volumes had no stamps. Only the time in their ids says where they belong.
+ * The migration reads it once, and uses neither clock nor randomness, so the same data always gives the same result.
+ */
+import { launchMsIn } from '../../launch-time.js';
+import type { JobEntry, JobOperation, StoredJob } from '../jobs.js';
+import type { Registry } from '../registry.js';
+
+/** Stands for all leaderships without an id. In place of a launch, the registry has their highest job number. */
+export const FORMER_LEADERSHIPS = 'former';
+
+const FORMER_LAUNCHES = { fromMs: Date.UTC(2020, 0), untilMs: Date.UTC(2030, 0) };
+
+/** Tasks without a stamp name the number of their job, so they give the same id. */
+export function formerJobId(number = 0): string {
+  return `n${number}`;
+}
+
+/** Whether a volume without a recorded use has the id of a job's task, and not a user's word such as `db.0.snapshot`. */
+export function isFormerVolumeId(id: string): boolean {
+  return launchMsIn(id) >= FORMER_LAUNCHES.fromMs && launchMsIn(id) < FORMER_LAUNCHES.untilMs;
+}
+
+function lastLaunchOf({ job, instances }: JobEntry): number {
+  let last = Math.floor(job.changedMs);
+  for (const { taskId = '', ended } of instances.values()) {
+    last = Math.max(last, launchMsIn(taskId), launchMsIn(ended?.taskId ?? ''));
+  }
+  return last;
+}
+
+/** A job keeps the volumes that it lists. It has left the others of these indices, so they must not hold it now. */
+function outdatedVolumesOf({ spec: { name }, volumes = [] }: StoredJob, { identities }: Registry): string[] {
+  const own = volumes.map(({ resource }) => resource.disk?.persistence?.id);
+  const isOther = (id: string): boolean =>
+    !own.includes(id) && volumes.some(({ index }) => id.startsWith(`${name}.${index}.`));
+  const all = volumes.length === 0 ? [] : [...identities.values()].flatMap((identity) => identity.volumes);
+  return all
+    .map(({ id }) => id)
+    .filter(isOther)
+    .sort();
+}
+
+/** After a restore, agents may have tasks of any date that the registry lacks. It then vouches for none. */
+export function stampFields(entry: JobEntry, registry: Registry): Partial<StoredJob> {
+  if (entry.job.id !== undefined) return {};
+
+  const outdatedVolumes = outdatedVolumesOf(entry.job, registry);
+  return {
+    id: formerJobId(entry.job.number),
+    ...(registry.jobs.restore === undefined ? { formerLaunch: lastLaunchOf(entry) } : {}),
+    ...(outdatedVolumes.length === 0 ? {} : { outdatedVolumes }),
+  };
+}
+
+export function formerLeaderships({ jobs: { restore, lastNumber, jobs } }: Registry): JobOperation[] {
+  const hasLaunched = restore === undefined && lastNumber + jobs.size > 0;
+  return hasLaunched ? [{ type: 'SET_LEADERSHIP', id: FORMER_LEADERSHIPS, lastLaunch: lastNumber }] : [];
+}
