@@ -256,7 +256,7 @@ test('a module finds an absolute path of the option files at its own place', asy
   assert.equal((await compare('absolute.mjs', ['', 'assets/views/a.html', files])).there, 'page');
 });
 
-test('on a shared disk, a module beside a sent path writes to its own folder', async () => {
+test('on a shared disk, a module beside a sent path writes to its own folder, and a warning names the copy', async () => {
   project.write({
     '../tool/sent.txt': 'before',
     '../tool/unsent.txt': 'unsent',
@@ -269,7 +269,9 @@ test('on a shared disk, a module beside a sent path writes to its own folder', a
       console.log(JSON.stringify(fs.readFileSync('../tool/new.txt', 'utf8')));`,
   });
 
-  assert.equal(resultOf(await project.node('shared.mjs')), 'before unsent');
+  const ended = await project.node('shared.mjs');
+  assert.equal(resultOf(ended), 'before unsent');
+  assert.match(ended.stderr, /MeteWarning: .*tool\/sent\.txt, not to its sent copy; the copy is "sent\.txt"/);
 });
 
 test('a program without the hooks finds the dependencies of a project that computes names', async () => {

@@ -143,6 +143,7 @@ export async function loadCode(
   { sha256, bytes, packages }: SentCode,
   { source: address, project }: CodeOrigin,
   owner: GuardOwner,
+  warn?: (text: string) => void,
 ): Promise<unknown> {
   const [folder, file] = withRealPaths(() => {
     const sandbox = currentSandbox();
@@ -150,7 +151,7 @@ export async function loadCode(
     const ownFolder = join(root, OWN_FOLDER);
     const usesCopies = needsCopies(ownFolder, packages.ownFiles, project?.roots);
     const placed = placePackages(sandbox, packages);
-    const places = useSentPlaces(sandbox, ownFolder, packages, { usesCopies });
+    const places = useSentPlaces(sandbox, ownFolder, packages, { usesCopies, warn });
     addSentFiles(root, packages.incomplete, places.sentPaths);
     useOriginalTexts();
 

@@ -130,6 +130,16 @@ class SentPlaces {
     else this.buildMirror();
   }
 
+  /** The paths of the option `files` that are beside or above a module which stays, and so sees their originals. */
+  bypassedBy(modules: readonly string[]): SentPaths {
+    const { origin } = this;
+    if (origin === undefined) return [];
+
+    const staying = modules.filter((path) => !isBelow(origin, path) && fs.existsSync(path));
+    const outside = this.paths.filter(([sent]) => !isBelow(origin, sent));
+    return outside.filter(([sent]) => staying.some((path) => isBelow(posix.dirname(sent), path)));
+  }
+
   private get mirror(): string {
     return join(this.parentOfMirror(), MIRROR_FOLDER);
   }
@@ -183,6 +193,7 @@ class SentPlaces {
 interface PlaceOptions {
   readonly usesCopies: boolean;
   readonly isDriver?: boolean;
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 /** Defines the functions that bundled files call. All bundles of an executor have the same sent files. */
@@ -190,10 +201,17 @@ export function useSentPlaces(
   sandbox: string,
   ownFolder: string,
   packages: SentPackages,
-  { usesCopies, isDriver = false }: PlaceOptions,
+  { usesCopies, isDriver = false, warn }: PlaceOptions,
 ): HookPlaces {
   const places = new SentPlaces(sandbox, ownFolder, packages, isDriver, usesCopies);
   places.surround(packages.placedModules);
+
+  const [bypassed] = places.bypassedBy(packages.placedModules);
+  if (bypassed !== undefined) {
+    const [path, name] = bypassed;
+    const reason = `the agent has the folder of the function's module, so paths relative to that module lead to ${path}`;
+    warn?.(`${reason}, not to its sent copy; the copy is "${name}" in the working directory`);
+  }
 
   const find = (url: string): string | null => withRealPaths(() => places.find(portablePath(url)));
   const metePlaceOf = (place: Place): Place => {

@@ -44,10 +44,10 @@ async function functionIn(exported: unknown, { keys, name }: Member): Promise<Re
   throw new Error(`the export is ${name} in the program, but another function on the agent`);
 }
 
-async function loadInTurn(code: SentFunction, owner: GuardOwner): Promise<unknown> {
+async function loadInTurn(code: SentFunction, owner: GuardOwner, warn: (text: string) => void): Promise<unknown> {
   await Promise.allSettled([lastLoad]);
   try {
-    return await loadCode(code, code, owner);
+    return await loadCode(code, code, owner, warn);
   } finally {
     // Node loads a package outside of the bundles only once, so its fault is that of all later ones.
     const fault = takeFault() ?? (code.packages.imports.length > 0 ? [...faults.values()][0] : undefined);
@@ -56,9 +56,13 @@ async function loadInTurn(code: SentFunction, owner: GuardOwner): Promise<unknow
 }
 
 /** Never rejects. */
-export async function loadFunction(code: SentFunction, owner: GuardOwner): Promise<RemoteFunction | Failure> {
+export async function loadFunction(
+  code: SentFunction,
+  owner: GuardOwner,
+  warn: (text: string) => void,
+): Promise<RemoteFunction | Failure> {
   const { sha256, bytes, member } = code;
-  if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, (lastLoad = loadInTurn(code, owner)));
+  if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, (lastLoad = loadInTurn(code, owner, warn)));
 
   let found: RemoteFunction | Failure;
   try {

@@ -34,10 +34,12 @@ export const Frame = {
   BYE: 12,
   /** Progress of the running call; the body is the number as text, or empty if the function gave no number. */
   PROGRESS: 13,
+  /** A text for the log of the client. */
+  WARNING: 14,
   /** The running call waits for the client: for a package on demand, or for an answer about its project. */
-  FETCHING: 14,
+  FETCHING: 15,
   /** That wait has ended. The number is its time in milliseconds. */
-  FETCHED: 15,
+  FETCHED: 16,
 } as const;
 
 export interface Failure {

@@ -117,7 +117,8 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const loaded = loadFunction(decodeValue(body) as SentFunction, OWNER);
+      const warn = (text: string): void => this.send([Frame.WARNING, 0, Buffer.from(text)]);
+      const loaded = loadFunction(decodeValue(body) as SentFunction, OWNER, warn);
       // The function may never be called in this lease.
       const keep = (found: RemoteFunction | Failure): void => {
         this.hasFailedLoad ||= typeof found !== 'function' && found.code === 'FILE_NOT_SENT';

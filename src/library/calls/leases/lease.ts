@@ -128,6 +128,7 @@ export class Lease {
     if (type === Frame.OUTPUT) return write(head, number, body, owner);
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body, owner);
     if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
+    if (type === Frame.WARNING) return owner.warn(body.toString());
     if (type === Frame.FETCHING || type === Frame.FETCHED) return this.noteFetch(type === Frame.FETCHING, number);
     if (type === Frame.LATE_ERROR) {
       this.hasLateError = true;
