@@ -63,7 +63,7 @@ async function sendAuthorized<T>(
 ): Promise<T> {
   const entered = passwordFor(address);
   const tried = new Set<string | null>();
-  let refusal: unknown = null;
+  let refusal: RequestError | null = null;
   for (const find of [grantFor, renewGrant, () => null]) {
     const authorization = (await find(agent.id))?.authorization ?? entered;
     if (tried.has(authorization)) continue;
@@ -78,7 +78,8 @@ async function sendAuthorized<T>(
       refusal = error;
     }
   }
-  throw refusal;
+  // An agent that has restarted accepts tokens again as soon as it has reregistered.
+  throw Object.assign(refusal!, { mayPass: entered === null && authenticated.has(agent.id) });
 }
 
 /** Agents that are read through the master. */
@@ -147,7 +148,7 @@ export function filesOf(agent: AgentRef): FileSource {
       return sendToAgent(agent, path, (url, headers) => requestBytes(url, from, to, headers));
     },
     urlOf: (path) => (relayed.has(agent.id) ? relayedUrlOf(agent, path) : urlOf(addressesOf(agent)[0]!, path)),
-    save: (path) => (authenticated.has(agent.id) || relayed.has(agent.id) ? saveFile(agent, path) : null),
+    save: (path) => (authenticated.has(agent.id) && !relayed.has(agent.id) ? saveFile(agent, path) : null),
   };
 }
 

@@ -27,6 +27,8 @@ async function requestGrant(agentId: string): Promise<AgentGrant> {
     const { token, relay } = await requestJson<{ token: string | null; relay?: true }>(
       `session/agents/${encodeURIComponent(agentId)}`,
     );
+    // The master has neither a token nor a relay for an agent that is disconnected, but may have both in a moment.
+    if (token === null) held.delete(agentId);
     return { authorization: token === null ? null : `Bearer ${token}`, isRelayed: relay === true };
   } catch {
     held.delete(agentId);

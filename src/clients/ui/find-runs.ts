@@ -96,14 +96,18 @@ async function findInJob(id: string): Promise<FoundTask | null> {
     : { task, past: { start: instance?.started ?? undefined, end: instance?.ended ?? undefined } };
 }
 
-/** Returns a function that finds a task, or the latest one with its id; null if there is none. It throws RequestError. */
-export function createTaskFinder(frameworkId: string, id: string): () => Promise<FoundTask | null> {
+/**
+ * Returns a function that finds a task, or the latest one with its id; null if there is none. It throws RequestError.
+ * `isJournal`: the server has neither a history nor jobs.
+ */
+export function createTaskFinder(frameworkId: string, id: string, isJournal = false): () => Promise<FoundTask | null> {
   let ended: FoundTask | null = null;
   return async () => {
     const tasks = await listTasks(readMaster, { task_id: id });
     // A task that has ended before its job was taken over is in the framework of the former owner.
     const task = tasks.find((one) => one.framework_id === frameworkId) ?? tasks.find((one) => one.of_job === true);
     if (task !== undefined) return { task };
+    if (isJournal) return null;
 
     const found = ended ?? (await findInHistory(frameworkId, id)) ?? (await findInJob(id));
     if (found?.past?.end !== undefined) ended = found;

@@ -20,6 +20,9 @@ export type ErrorKind =
 
 /** Its message consists of whole sentences. */
 export class RequestError extends Error {
+  /** Of `unauthorized`: a later request may succeed without a sign-in. */
+  mayPass = false;
+
   constructor(
     readonly kind: ErrorKind,
     text: string,

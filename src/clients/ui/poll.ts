@@ -74,7 +74,7 @@ export function usePoll<T>(
             setState((old) => ({ key, data: old.key === key && isKept ? old.data : null, error: latest }));
         }
         // Until the user signs in.
-        if (error?.kind === 'unauthorized') return;
+        if (error?.kind === 'unauthorized' && !error.mayPass) return;
         const tookMs = performance.now() - startMs;
         const pauseMs = Math.min(longestMs, Math.max(shortestMs, PAUSES * Math.min(tookMs, lastMs)));
         lastMs = tookMs;

@@ -196,7 +196,8 @@ export function TaskLogsPage({ frameworkId, id }: TaskIds): JSX.Element {
 }
 
 export function TaskPage({ frameworkId, id }: TaskIds): JSX.Element {
-  const [find] = useState(() => createTaskFinder(frameworkId, id));
+  const isJournal = usePageContext().overview.journal !== undefined;
+  const [find] = useState(() => createTaskFinder(frameworkId, id, isJournal));
   const { data, error } = usePoll('task', async () => ({ result: await find() }));
   const { task: found, past } = data?.result ?? {};
   const place = usePoll(found === undefined ? null : `agent ${found.slave_id}`, async () => ({

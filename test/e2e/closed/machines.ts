@@ -38,7 +38,7 @@ function argsOf(line: string): string[] {
     .slice(1);
 }
 
-function machineOn(ground: Ground, name: string, through: readonly string[]): Machine {
+export function machineOn(ground: Ground, name: string, through: readonly string[]): Machine {
   const directory = join(ground.directory, name);
   const env = { XDG_STATE_HOME: directory, XDG_CONFIG_HOME: directory, METE_RESOURCES: 'cpus:4;mem:2048;disk:1000' };
   const clientEnv = { ...env, METE_RESOURCES: '', ...(name === '1' ? { METE_MASTER: MASTER } : {}) };
