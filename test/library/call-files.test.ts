@@ -8,7 +8,7 @@ import { test, type TestContext } from 'node:test';
 import { nativeFiles } from '../../src/containers/folders/native-files.js';
 import { ChangeWatch } from '../../src/framework/task/shell/change-watch.js';
 import { partsOf } from '../../src/framework/task/shell/content-parts.js';
-import { originOf } from '../../src/framework/modules/shell/sent-files.js';
+import { originOf, pathsFile } from '../../src/framework/modules/shell/sent-files.js';
 import { CallFiles, sentFiles } from '../../src/library/calls/call-files.js';
 import { temporaryFolder } from '../jobs/shell/store/stores.js';
 import fc from '../property.js';
@@ -125,7 +125,7 @@ async function playEdits(t: TestContext) {
 
     const calls = play.flatMap(([edit, count], i) => {
       execSync(`sleep 0.02; ${edit.replaceAll('N', String(i))}`, { cwd });
-      const expected = Buffer.concat([...partsOf(sentFiles(paths))]).toString('latin1');
+      const expected = Buffer.concat([...partsOf([...sentFiles(paths), ...pathsFile(paths)])]).toString('latin1');
       return Array.from({ length: count }, () => ({ edit, expected, shared: files.share(paths, 'function') }));
     });
     for (const { edit, expected, shared } of calls) assert.ok((await shared).uris[0]!.value === expected, edit);
