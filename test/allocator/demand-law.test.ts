@@ -144,6 +144,17 @@ test('with several sizes, a task may end although its offer was never answered',
   assert.deepEqual(wanted(), [3, 5]);
 });
 
+test('an offer from before the demand may be declined after the tasks of a newer one have ended', () => {
+  const { allocator, offer } = offered();
+  const demand = [LARGE, SMALL].map((resources) => ({ resources, count: 5 }));
+  allocator.updateAgent('a', { total: parseResources('cpus:10;mem:1000') });
+  allocator.setDemand('f', 'r', demand);
+  allocator.recoverResources('f', 'a', 'r', allocator.run(1).offers[0].resources);
+
+  allocator.recoverResources('f', 'a', 'r', offer.resources, FILTERS);
+  assert.deepEqual([...allocator.agent('a').held], []);
+});
+
 test('an offer from before the demand may be declined, although it is a part of a newer one', () => {
   const { allocator, offer } = offered();
   const demand = [LARGE, SMALL].map((resources) => ({ resources, count: 5 }));

@@ -87,5 +87,5 @@ export function isUncountable(demand: OracleDemand, agentId: string, returned: R
 
   const all = offers.reduce((sum, offer) => sum.plus(offer), Resources.EMPTY);
   if ([...offers, all].some((whole) => whole.equals(returned)) || held.isEmpty) return false;
-  return all.contains(returned) && held.contains(returned) && (returned.isEmpty || !held.contains(all.plus(returned)));
+  return all.contains(returned) && held.contains(all) && (returned.isEmpty || !held.contains(all.plus(returned)));
 }

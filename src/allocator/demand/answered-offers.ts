@@ -230,7 +230,8 @@ export function checkCountable(state: AllocatorState, returned: ReturnedOffer): 
   if (offers.length === 0 || agent === undefined || findWhole(client, agentId, returned) !== undefined) return;
 
   const offered = offers.reduce((sum, offer) => sum.plus(offer.resources), Resources.EMPTY);
-  const isPart = offered.contains(resources) && !offered.equals(resources) && holds(agent, client, resources);
+  // Recorded offers that are no longer held were used up, and their tasks have ended. They have no rest.
+  const isPart = offered.contains(resources) && !offered.equals(resources) && holds(agent, client, offered);
   // Offers from before the demand are not recorded, and such an offer may be coming back whole.
   const mayBeOlder = !resources.isEmpty && holds(agent, client, offered.plus(resources));
   if (!isPart || mayBeOlder) return;
