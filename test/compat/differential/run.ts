@@ -10,7 +10,7 @@ import { loadBuild } from './builds.js';
 import { type Counts, play } from './play.js';
 
 /** The last commit that has changed the allocator's results on purpose. */
-const RELEASE = '8367bbc0';
+const RELEASE = '8a57d293';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
