@@ -16,6 +16,7 @@ export const COPYING_MODULES = {
   'd3-shape': 'src/charts/d3-package.ts',
   'hdr-histogram-js': 'src/sim/workloads/model/histogram-package.ts',
   'node-zookeeper-client': 'src/platform/ha/zookeeper-package.ts',
+  papaparse: 'src/sim/workloads/model/csv-package.ts',
   'prom-client': 'src/platform/telemetry/prom-client-package.ts',
   protobufjs: 'src/protocol/protobuf/protobuf-package.ts',
   s3mini: 'src/platform/storage/objects/s3-package.ts',

@@ -135,7 +135,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('jobs/files', 1, { yaml: 'job-syntax' }),
 
   pure('sim/report', 0),
-  pure('sim/workloads/model', 1, { 'hdr-histogram-js': 'histogram-package' }),
+  pure('sim/workloads/model', 1, { 'hdr-histogram-js': 'histogram-package', papaparse: 'csv-package' }),
   impure('sim', 2),
   impure('sim/load', 2),
 

@@ -10,7 +10,7 @@ test('cells may be quoted and empty', () => {
   assert.deepEqual(cellsOf('a,"b, ""c""",,d', ','), ['a', 'b, "c"', '', 'd']);
   assert.deepEqual(cellsOf(',"a, b",3', ','), ['', 'a, b', '3']);
   assert.deepEqual(cellsOf('"a"\t\t', '\t'), ['a', '', '']);
-  assert.deepEqual(cellsOf('"', ','), ['"']);
+  assert.deepEqual(cellsOf('5" disk,b', ','), ['5" disk', 'b']);
 });
 
 test('printed CSV cells are read back, and only line breaks inside a cell continue a row', () => {

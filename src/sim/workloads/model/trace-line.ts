@@ -2,6 +2,7 @@
 import { invalid, MeteError } from '../../../base/errors.js';
 import { checkJsonLimits, MAX_VALUES } from '../../../base/parse-limits.js';
 import { type Aliases, findColumns, type FoundColumns, normalizeName } from './column-names.js';
+import { CsvParser } from './csv-package.js';
 import { type NumberError, type NumberStyle, readNumber } from './trace-number.js';
 import type { DateStyle } from './trace-time.js';
 
@@ -35,13 +36,11 @@ export interface TraceLine {
 /** Splits a line into cells; cells that contain separators may be quoted. */
 export function cellsOf(text: string, separator: string): string[] {
   if (separator === ' ') return text.trim().split(/\s+/);
+  // Slurm quotes nothing, so a quote in its output belongs to the cell. Other lines without quotes need no parser.
   if (separator === '|' || !text.includes('"')) return text.split(separator);
-  const cells: string[] = [];
-  const pattern = new RegExp(`${separator}(?:"((?:[^"]|"")*)"|([^${separator}]*))`, 'gy');
-  for (const [, quoted, unquoted = ''] of `${separator}${text}`.matchAll(pattern)) {
-    cells.push(quoted?.replaceAll('""', '"') ?? unquoted);
-  }
-  return cells;
+
+  const { data } = new CsvParser({ delimiter: separator, newline: '\n' }).parse(text, 0, false) as { data: string[][] };
+  return data[0] ?? [''];
 }
 
 /** Whether the last cell has an open quote, so that it continues on the next line. */
