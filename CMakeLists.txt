@@ -4,7 +4,7 @@
 #   -DMETE_FUZZ=ON (clang only)            one libFuzzer program per file of native/fuzz
 # together with -DMETE_SANITIZE=address,undefined and -DMETE_WERROR=ON where wanted.
 # Floating point is strict everywhere: the engine must agree with its TypeScript twin bit for bit.
-cmake_minimum_required(VERSION 3.19)
+cmake_minimum_required(VERSION 4.4)
 project(mete_engine LANGUAGES CXX)
 
 include(CheckCXXSourceCompiles)
@@ -17,7 +17,9 @@ set(METE_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined")
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
+# No source is a module, and scanning for them would run the preprocessor twice.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

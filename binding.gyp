@@ -16,12 +16,12 @@
         'METE_VERSION="<!(node -p "require(\'./package.json\').version")"',
       ],
       'cflags_cc': [
-        '-std=c++20', '-O3', '-Wall', '-Wextra', '-ffp-contract=off', '-fno-fast-math', '-fvisibility=hidden',
+        '-std=c++23', '-O3', '-Wall', '-Wextra', '-ffp-contract=off', '-fno-fast-math', '-fvisibility=hidden',
       ],
       'cflags_cc!': ['-std=gnu++17', '-std=gnu++20', '-fno-exceptions', '-fno-rtti'],
       'cflags!': ['-fno-exceptions'],
       'xcode_settings': {
-        'CLANG_CXX_LANGUAGE_STANDARD': 'c++20',
+        'CLANG_CXX_LANGUAGE_STANDARD': 'c++23',
         'GCC_ENABLE_CPP_EXCEPTIONS': 'YES',
         'GCC_OPTIMIZATION_LEVEL': '3',
         'GCC_SYMBOLS_PRIVATE_EXTERN': 'YES',
@@ -29,7 +29,7 @@
         'OTHER_CPLUSPLUSFLAGS': ['-ffp-contract=off', '-fno-fast-math', '-Wall', '-Wextra'],
       },
       'msvs_settings': {
-        'VCCLCompilerTool': { 'ExceptionHandling': 1, 'AdditionalOptions': ['/std:c++20', '/fp:precise', '/utf-8'] },
+        'VCCLCompilerTool': { 'ExceptionHandling': 1, 'AdditionalOptions': ['/std:c++latest', '/fp:precise', '/utf-8'] },
       },
     },
   ],
@@ -44,7 +44,7 @@
           ],
           'include_dirs': ['native'],
           'defines': ['NDEBUG', 'METE_VERSION="<!(node -p "require(\'./package.json\').version")"'],
-          'cflags_cc': ['-std=c++20', '-O3', '-Wall', '-Wextra', '-fvisibility=hidden'],
+          'cflags_cc': ['-std=c++23', '-O3', '-Wall', '-Wextra', '-fvisibility=hidden'],
           'cflags_cc!': ['-std=gnu++17', '-std=gnu++20', '-fno-exceptions', '-fno-rtti'],
           'ldflags': ['-s', '-static-libstdc++', '-static-libgcc'],
         },

@@ -72,7 +72,7 @@ stage_setup() {
 # Default stages
 
 stage_check() {
-  need clang-format-14
+  need clang-format-22
   npm run --silent check
 }
 
@@ -240,9 +240,9 @@ stage_sanitized_addon() {
 stage_fuzz() {
   local target corpus
 
-  need clang-14 libclang-rt-14-dev lld-14 llvm-14
+  need clang-22 libclang-rt-22-dev lld-22 llvm-22
   quietly cmake -S . -B build-fuzz -DMETE_FUZZ=ON -DMETE_SANITIZE=address,undefined -DMETE_WERROR=ON \
-    -DCMAKE_CXX_COMPILER=clang++-14
+    -DCMAKE_CXX_COMPILER=clang++-22
   quietly cmake --build build-fuzz
 
   for target in build-fuzz/fuzz_*; do

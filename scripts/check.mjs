@@ -20,7 +20,7 @@ async function tidy() {
 
 /** Checks the types of the source. The web UI has its own configuration, because it runs in a browser. */
 async function types() {
-  const tsc = (/** @type {string} */ project) => node('node_modules/typescript/bin/tsc', '--project', project);
+  const tsc = (/** @type {string} */ project) => node('node_modules/typescript-native/bin/tsc', '--project', project);
   const forNode = await tsc('tsconfig.json');
   const forBrowser = await tsc('tsconfig.ui.json');
   return { code: forNode.code || forBrowser.code, text: forNode.text + forBrowser.text };

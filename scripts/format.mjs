@@ -7,7 +7,7 @@ import { capture, findProgram, run, say } from './lib/process.mjs';
 import { filesBelow } from './lib/stamp.mjs';
 
 /** Other major versions lay out some constructs differently. */
-const CLANG_FORMAT_VERSION = 14;
+const CLANG_FORMAT_VERSION = 22;
 
 const isCheck = process.argv.includes('--check');
 

@@ -29,14 +29,13 @@ const WITH_VALUE = [
 
 /**
  * Quick tests run much code a few times each, so V8's defaults spend a third of their CPU time on optimizing and
- * collecting. Only Node 20 has the flag that delays optimizing.
+ * collecting.
  */
 const QUICK_V8_FLAGS = [
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
   '--initial-old-space-size=512',
   '--single-threaded-gc',
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
 
 /** The tests as JavaScript. */

@@ -1,5 +1,4 @@
 /** The figures of one case: a row per step, a cell per contender. Answer, terminal and page share them. */
-import { groupBy } from '../../src/base/group-by.js';
 import { CONTENDERS } from './contenders.js';
 import { IN_USE_METRICS } from './in-use.js';
 import { mesosFigure, mesosPeakRssMb } from './mesos.js';
@@ -105,7 +104,7 @@ export function figuresOf(problem: Problem, given: readonly RunRecord[], phase: 
 /** The runs of each case of a problem that has figures. */
 export function runsByCase(problem: Problem, record: BenchRecord): RunRecord[][] {
   const runs = record.runs.filter((run) => run.problem === problem.name && run.measurements.length > 0);
-  return [...groupBy(runs, (run) => run.case).values()];
+  return [...Map.groupBy(runs, (run) => run.case).values()];
 }
 
 export function casesIn(record: BenchRecord, problems: readonly Problem[]): CaseFigures[] {

@@ -62,7 +62,7 @@ int stampFiles(const Call& call) {
   double* stamp = stamps.data;
 
   for (const char* path : pathsAt(call, 1, stamps.length / STAMP_LENGTH)) {
-    struct stat found {};
+    struct stat found{};
     if (fstatat(root, path, &found, AT_SYMLINK_NOFOLLOW) == 0) {
       stamp[0] = static_cast<double>(found.st_ino);
       stamp[1] = millisecondsOf(found.st_ctim);

@@ -38,9 +38,7 @@ struct CacheAligned {
     return static_cast<T*>(first);
   }
 
-  void deallocate(T* first, size_t count) {
-    ::operator delete(first, std::align_val_t(alignmentOf(count)));
-  }
+  void deallocate(T* first, size_t count) { ::operator delete(first, std::align_val_t(alignmentOf(count))); }
 
   template <typename U>
   bool operator==(const CacheAligned<U>&) const {

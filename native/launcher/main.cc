@@ -38,7 +38,7 @@ void resetInheritance(int lock) {
   if (files != nullptr) closedir(files);
   for (const int file : open) close(file);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
-  struct sigaction ends {};
+  struct sigaction ends{};
   ends.sa_handler = SIG_DFL;
   ends.sa_flags = SA_NOCLDSTOP;
   sigaction(SIGCHLD, &ends, nullptr);

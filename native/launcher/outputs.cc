@@ -93,7 +93,7 @@ std::string linkName(uint64_t id) {
   while (getppid() == launcher) sigwaitinfo(&ends, nullptr);
   DIR* const files = opendir("/proc/self/fd");
   while (const dirent* entry = files == nullptr ? nullptr : readdir(files)) {
-    struct stat found {};
+    struct stat found{};
     const int file = atoi(entry->d_name);
     if (file != dirfd(files) && fstat(file, &found) == 0 && !S_ISFIFO(found.st_mode)) close(file);
   }

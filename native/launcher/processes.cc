@@ -183,7 +183,7 @@ std::optional<int> exitStatusOf(int process, pid_t pid, uint64_t startTicks) {
   }
   // The status of a zombie is visible to its own user.
   const auto found = readProcess(pid);
-  struct stat owner {};
+  struct stat owner{};
   const bool isOwn = stat(ProcPath(pid, "").text(), &owner) == 0 && owner.st_uid == geteuid();
   if (isOwn && found && found->startTicks == startTicks && found->state == 'Z') return found->status;
   return std::nullopt;

@@ -88,7 +88,7 @@ std::optional<std::vector<std::string>> namesIn(const std::string& directory) {
 
 /** Copies a file, link or directory of the working directory to the same path below `target`. */
 bool copyTo(int target, const std::string& path) {
-  struct stat found {};
+  struct stat found{};
   if (lstat(path.c_str(), &found) != 0) return false;
   const mode_t mode = found.st_mode & ACCESSPERMS;
   const timespec times[] = {found.st_atim, found.st_mtim};
@@ -167,7 +167,7 @@ class Range {
     const auto names = namesIn(".");
     events_.reset(open(EVENTS_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644));
     const char* const sandbox = getenv("MESOS_SANDBOX");
-    struct stat found {};
+    struct stat found{};
     if (!names || sandbox == nullptr || stat(".", &found) != 0) return false;
     sandbox_ = sandbox;
     const char* const home = getenv("HOME");

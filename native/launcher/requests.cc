@@ -24,7 +24,7 @@ bool isEqual(std::string_view given, std::string_view secret) {
 
 /** Identifies the version of this program. */
 std::string ownFile() {
-  struct stat found {};
+  struct stat found{};
   if (stat("/proc/self/exe", &found) != 0) return "";
   const auto changed = static_cast<int64_t>(found.st_mtim.tv_sec) * 1'000'000'000 + found.st_mtim.tv_nsec;
   return std::to_string(found.st_dev) + ':' + std::to_string(found.st_ino) + ':' + std::to_string(changed);
@@ -32,7 +32,7 @@ std::string ownFile() {
 
 /** Ranges execute this program as the user of their task. */
 bool mayAllExecute() {
-  struct stat found {};
+  struct stat found{};
   return stat("/proc/self/exe", &found) == 0 && (geteuid() != 0 || (found.st_mode & S_IXOTH) != 0);
 }
 
@@ -69,7 +69,9 @@ bool Launcher::authenticate(Connection& connection, Frame& frame) {
   }
   if (!isEqual(secret, runtime_.secret)) return false;
   if (client_ != nullptr && client_ != &connection) {
-    { const FrameWriter event(client_->output, Type::REPLACED); }
+    {
+      const FrameWriter event(client_->output, Type::REPLACED);
+    }
     client_->isOver = true;
   }
   client_ = &connection;

@@ -92,7 +92,7 @@ bool RuntimeDirectory::listen() {
 Exit RuntimeDirectory::open(int formerLock) {
   lock = formerLock;
   directory = ::open(path_, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  struct stat found {};
+  struct stat found{};
   if (directory < 0 || fstat(directory, &found) != 0) return fail(strerror(errno));
   if (found.st_uid != geteuid()) return fail("the directory belongs to another user");
   if ((found.st_mode & OTHERS_WRITE) != 0) return fail("others may write to the directory");
@@ -102,8 +102,8 @@ Exit RuntimeDirectory::open(int formerLock) {
 }
 
 bool RuntimeDirectory::isThere() const {
-  struct stat now {};
-  struct stat opened {};
+  struct stat now{};
+  struct stat opened{};
   if (stat(path_, &now) != 0 || fstat(directory, &opened) != 0 || now.st_ino != opened.st_ino) return false;
   return faccessat(directory, SOCKET, F_OK, 0) == 0;
 }

@@ -185,7 +185,7 @@ class Streams {
   static int openFile(const Launch& launch, size_t i) {
     const int flags = O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
     const int file = ::open(pathOf(launch, i).c_str(), flags, OUTPUT_MODE);
-    struct stat found {};
+    struct stat found{};
     if (file < 0) return -1;
     errno = EPERM;
     const bool isOwn = fstat(file, &found) == 0 && S_ISREG(found.st_mode) && found.st_nlink <= 1;
@@ -204,7 +204,7 @@ Started start(const Launch& launch, const Inheritance& inheritance, int notes, s
   Streams streams;
   if (!streams.open(launch, outputs, ids)) {
     const int error = errno;
-    struct stat found {};
+    struct stat found{};
     return {0, 0, error, stat(launch.directory, &found) == 0 ? "output" : "directory"};
   }
   volatile Started started{};

@@ -33,8 +33,7 @@ Frame frameOf(std::string& bytes) {
 }
 
 /** A START request for a program, with the fields that `more` adds. */
-std::string startOf(
-    const char* program, const std::function<void(FrameWriter&)>& more = [](FrameWriter&) {}) {
+std::string startOf(const char* program, const std::function<void(FrameWriter&)>& more = [](FrameWriter&) {}) {
   std::string bytes;
   FrameWriter writer(bytes, Type::START, 7);
   writer.text(Tag::ID, "one").text(Tag::PROGRAM, program).text(Tag::DIRECTORY, "/").text(Tag::ARGUMENT, program);

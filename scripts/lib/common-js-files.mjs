@@ -1,7 +1,7 @@
 /**
  * dist/cjs/: our own modules as one CommonJS file, which loads the dependencies from node_modules. It has two uses:
  *
- * - The library for loaders that cannot require ES modules: Node 22 before 22.12, Jest and Yarn's Plug'n'Play.
+ * - The library for loaders that cannot require ES modules: Jest and Yarn's Plug'n'Play.
  * - The commands that run masters, agents and jobs, or open a registry, because loading their modules one by one takes
  *   longer than everything else at their start. program.cjs runs them with V8's code cache.
  *
@@ -18,8 +18,8 @@ import { ROOT } from './process.mjs';
 
 export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver', 'registry'];
 
-/** Those loaders cannot require this package, which is an ES module. */
-const COPIED = ['log-update'];
+/** Those loaders cannot require these packages, which are ES modules. */
+const COPIED = ['commander', 'log-update', 'string-width'];
 const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|registry|operators\/(?:agents|give-up)))/;
 
 /** Leaves the other commands to dist/src. @type {import('esbuild').Plugin} */

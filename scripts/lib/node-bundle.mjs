@@ -8,7 +8,7 @@ export const NODE_BUNDLE = /** @type {const} */ ({
   bundle: true,
   format: 'cjs',
   platform: 'node',
-  target: 'node20',
+  target: 'node22',
   minifySyntax: true,
   minifyWhitespace: true,
   legalComments: 'none',

@@ -8,10 +8,10 @@ import { CMAKE_JS, gist, INPUTS } from './native.mjs';
 import { captureLater, findProgram, ROOT, say } from './process.mjs';
 import { hashOf, readJson, writeJson } from './stamp.mjs';
 
-/** Node 20 needs it too. RHEL 8 has it. */
+/** Node needs it too. RHEL 8 has it. */
 export const OLDEST_GLIBC = '2.28';
 
-const PACKAGES = ['gxx_impl_linux-64=12', `sysroot_linux-64=${OLDEST_GLIBC}`];
+const PACKAGES = ['gxx_impl_linux-64=16', `sysroot_linux-64=${OLDEST_GLIBC}`];
 const TARGET = 'x86_64-conda-linux-gnu';
 const FOLDER = join(ROOT, 'build-portable');
 const TOOLCHAIN = join(FOLDER, 'toolchain');

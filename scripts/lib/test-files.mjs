@@ -37,7 +37,7 @@ export async function translateTests(tree) {
       'import.meta.url': JSON.stringify(pathToFileURL(file).href),
       'import.meta.dirname': JSON.stringify(dirname(file)),
     };
-    const own = { ...FORM, sourcemap: /** @type {const} */ ('inline'), sourcefile: file, define, target: 'es2023' };
+    const own = { ...FORM, sourcemap: /** @type {const} */ ('inline'), sourcefile: file, define, target: 'es2024' };
     writeFileSync(join(ROOT, tree, compiledTest(path)), (await transform(code, { loader: 'ts', ...own })).code);
   }
 }

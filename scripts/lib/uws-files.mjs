@@ -1,5 +1,5 @@
 /**
- * dist/uws/: the binaries of uWebSockets.js for Linux on x64 and the supported versions of Node, see docs/adr/0007.
+ * dist/uws/: the binaries of uWebSockets.js for Linux on x64 and Node 22, see docs/adr/0007.
  * Elsewhere `ws` is used. Its license is in LICENSES.txt.
  */
 import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -8,8 +8,8 @@ import { licencesOf } from './licences.mjs';
 import { ROOT } from './process.mjs';
 
 const PACKAGE = 'node_modules/uWebSockets.js';
-/** Module versions 115 and 127 are those of Node 20 and 22. */
-const BINARY = /^uws_linux_x64_(115|127)\.node$/;
+/** Module version 127 is that of Node 22. */
+const BINARY = /^uws_linux_x64_127\.node$/;
 
 /** Copies the files to a compiled tree. @param {string} tree */
 export function copyUwsFiles(tree) {

@@ -91,6 +91,6 @@ export async function serve(daemon: Daemon, announce: () => void, out: (line: st
   out(`stopping: ${reason}`);
   await daemon.close();
   // An open IPC channel would keep the process alive.
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
   return code;
 }

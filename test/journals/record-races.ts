@@ -3,7 +3,6 @@
  * outcome were made by copying this folder to a checkout of that release, and calling `recordRaces` with seed 1,
  * or for 0.6.0 with seed 3 and `withSizes`.
  */
-import { groupBy } from '../../src/base/group-by.js';
 import { resourcesFromMessages } from '../../src/resources/message-form.js';
 import { task } from '../master/harness.js';
 import { outcomeOf } from './outcome.js';
@@ -41,7 +40,7 @@ function holder(world, name, heedsRescinds, firstTick) {
       for (const { offerId } of peer.take('RESCIND')) if (heedsRescinds) held.delete(offerId);
       if (tick < firstTick || (tick - firstTick) % 70 !== 0 || held.size === 0) return;
 
-      const hosts = [...groupBy(held.values(), ({ agentId }) => agentId).values()];
+      const hosts = [...Map.groupBy(held.values(), ({ agentId }) => agentId).values()];
       const [chosen] = hosts.sort((a, b) => b.length - a.length);
       for (const { id } of chosen) held.delete(id);
       launch(chosen, 4, 1);

@@ -1,6 +1,5 @@
 /** Plays a stream of jobs on the real master core in virtual time, and measures how long its tasks wait. */
 import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
-import { groupBy } from '../../../src/base/group-by.js';
 import { createRandom } from '../../../src/base/random.js';
 import { flowOptions, type OfferFlow } from '../../../src/daemon/settings/offer-flow.js';
 import { HABITS } from '../../../src/sim/workloads/model/habits.js';
@@ -97,7 +96,7 @@ export function measureWaits(
 
   const waitsOf = ({ job, count, atMs }: TaskBatch): number[] =>
     Array.from({ length: count }, (_, i) => (starts[job]![i] ?? endMs) - atMs);
-  const byKind = [...groupBy(jobs, ({ framework }) => kinds[framework]).values()].map((ofKind) =>
+  const byKind = [...Map.groupBy(jobs, ({ framework }) => kinds[framework]).values()].map((ofKind) =>
     ofKind.flatMap(waitsOf),
   );
   return { byKind, haveAllStarted: jobs.every(({ job, count }) => starts[job]!.length >= count) };

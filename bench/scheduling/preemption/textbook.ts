@@ -3,7 +3,6 @@
  * of the largest role until they add up to what it lacks. Entitlements and waiting time are those of mete. The rule does not
  * look at agents, and the freed resources go to the next allocation.
  */
-import { groupBy } from '../../../src/base/group-by.js';
 import { isLive, sumOf } from '../../../src/master/core/preemption/task-facts.js';
 import { type Entitlement, shareEntitlement } from '../../../src/master/core/preemption/entitlements.js';
 import { Ledger } from '../../../src/master/core/preemption/ledger.js';
@@ -16,7 +15,7 @@ function starvedRoles(state: MasterState, part: number): { ledger: Ledger; entit
   const calls = state.allocator.preemption;
   const shortages = calls.shortages();
   const ledger = new Ledger(state, { released: new Set(), taken: [] }, calls.wantedByRoles(shortages));
-  const entitlements = [...groupBy(shortages, ({ role }) => role).values()].flatMap((own) => {
+  const entitlements = [...Map.groupBy(shortages, ({ role }) => role).values()].flatMap((own) => {
     return own.flatMap((one) => shareEntitlement(ledger, one, one.request, part) ?? []).slice(0, 1);
   });
   return { ledger, entitlements };
@@ -64,7 +63,7 @@ export class Textbook {
     const largest = [...frameworks.values()].sort((a, b) => shareOf(b.info.name) - shareOf(a.info.name));
     for (const { tasks } of largest) {
       const live = [...tasks.values()].filter((task) => isLive(task) && !this.killed.has(task.id));
-      const jobs = [...groupBy(live, ({ name }) => name).values()];
+      const jobs = [...Map.groupBy(live, ({ name }) => name).values()];
       const youngest = jobs.findLast((job) => entitlement.allows(job[0]!.role, sumOf(job)));
       if (youngest !== undefined) return youngest;
     }

@@ -1,5 +1,4 @@
 /** The metrics of an agent under Mesos' names, for `/metrics/snapshot`. Gauges are computed on request. */
-import { groupBy } from '../../base/group-by.js';
 import { fromMilli } from '../../resources/amount.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentState } from './state.js';
@@ -11,11 +10,11 @@ const KINDS = ['cpus', 'gpus', 'mem', 'disk'] as const;
 export function viewMetrics(state: AgentState, atMs: number): Record<string, number> {
   const { counters, tasksEnded } = state;
   const allTasks = [...state.frameworks.values()].flatMap((framework) => [...framework.tasks.values()]);
-  const tasks = groupBy(
+  const tasks = Map.groupBy(
     allTasks.filter(({ stage }) => stage !== 'TERMINATED'),
     (task) => task.state,
   );
-  const executors = groupBy(state.containers.values(), (executor) => executor.state);
+  const executors = Map.groupBy(state.containers.values(), (executor) => executor.state);
   const figures: Record<string, number> = {
     uptime_secs: (atMs - state.config.startMs) / 1000,
     registered: state.phase === 'RUNNING' ? 1 : 0,

@@ -2,7 +2,6 @@
  * Compares resources with the task sizes of one demand. That happens for each offer and each launch, so amounts are
  * kept in one reused list, and not in a new map each time.
  */
-import { groupBy } from '../../base/group-by.js';
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { amountOf, isPlain } from '../../resources/task-resources.js';
@@ -92,7 +91,7 @@ export class TaskSizes<Request extends SizedRequest> {
 
   private sizedAsLeft(): number[] {
     const { needs, left } = this;
-    this.bySum ??= groupBy(needs.keys(), (index) => needs[index]!.reduce((sum, { amount }) => sum + amount, 0));
+    this.bySum ??= Map.groupBy(needs.keys(), (index) => needs[index]!.reduce((sum, { amount }) => sum + amount, 0));
 
     const candidates = this.bySum.get(left.reduce((sum, amount) => sum + amount)) ?? [];
     return candidates.filter((index) => needs[index]!.every(({ column, amount }) => left[column] === amount));

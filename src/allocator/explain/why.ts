@@ -3,7 +3,6 @@
  * decisions on a fork that contains only this framework (framework-fork.ts). If quota may be the cause, the evaluation
  * is repeated without limits, and then without any quota, to tell limits from guarantees.
  */
-import { groupBy } from '../../base/group-by.js';
 import { NO_LIMITS } from '../../resources/limits.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -237,7 +236,7 @@ function filtersOf({ filters }: AllocatorState, { clients, atMs }: Waiting): Fil
   return new Map(
     clients.map((client) => {
       const live = [...filters.ofClient(client)].filter(({ deadlineMs }) => deadlineMs >= atMs);
-      return [client, groupBy(live, ({ agent }) => agent)];
+      return [client, Map.groupBy(live, ({ agent }) => agent)];
     }),
   );
 }

@@ -1,5 +1,4 @@
 /** Computes the order in which a scheduler pass would start the tasks of shortages, if all of them fitted. */
-import { groupBy } from '../../base/group-by.js';
 import type { UserQueue } from '../scheduler/model.js';
 import { isBefore } from '../scheduler/order.js';
 import { dominantShare } from '../scheduler/pass/shares.js';
@@ -55,9 +54,9 @@ function portionsOf({ client, user }: UserQueue, shortages: readonly Shortage[],
 
 /** Orders the tasks of shortages by fair share. Jobs that were submitted after `byMs` are left out. */
 export function inOrder(state: AllocatorState, shortages: readonly Shortage[], byMs: number): Portion[] {
-  const byQueue = groupBy(shortages, ({ queue }) => queue);
+  const byQueue = Map.groupBy(shortages, ({ queue }) => queue);
   const waiting = new Map([...byQueue].map(([queue, own]) => [queue, portionsOf(queue, own, byMs)]));
-  const byRole = groupBy([...byQueue.keys()], ({ client }) => client.role);
+  const byRole = Map.groupBy([...byQueue.keys()], ({ client }) => client.role);
   const queuesOf = new Map([...byRole].map(([role, queues]) => [role, new Set(queues)]));
 
   const fairQueue = new FairQueue(state, { queuesOf }, ({ queue, at }) => waiting.get(queue)![at] ?? null);

@@ -4,7 +4,6 @@
  * waits.
  */
 import { cached } from '../../base/cached.js';
-import { groupBy } from '../../base/group-by.js';
 import { isPlanned, stateOf } from '../demand/demand.js';
 import { NodeState } from '../engine/opcodes.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
@@ -115,10 +114,10 @@ function ofClass(state: AllocatorState, taskClass: TaskClass | null | undefined)
 
 /** Returns the shortages of a client with stated demand. Its framework counts as one user, with one queue per tier. */
 function ofStated(state: AllocatorState, client: Client): Shortage[] {
-  return [...groupBy(openStated(client), tierOf)].flatMap(([tier, records]) => {
+  return [...Map.groupBy(openStated(client), tierOf)].flatMap(([tier, records]) => {
     const owner = client.framework.id;
     const queue = { key: `${owner} ${tier}`, client, user: null, owner, tier, classes: [] };
-    const equal = groupBy(records, (record) => statedKeyOf(client, record));
+    const equal = Map.groupBy(records, (record) => statedKeyOf(client, record));
     return [...equal.values()].map(([first]) => shortageOf(state, queue, null, first!));
   });
 }

@@ -1,7 +1,6 @@
 /** The versions of a cluster's master and agents, for `mete version`. */
 import { counted } from '../../base/counted.js';
 import { MeteError } from '../../base/errors.js';
-import { groupBy } from '../../base/group-by.js';
 import { timeoutSignal } from '../../base/long-timer.js';
 import { printableCell } from '../../base/printable.js';
 import type { AgentListJson } from '../../protocol/master-responses.js';
@@ -25,7 +24,7 @@ function masterLine({ version = 'unknown', mete_version: own }: MasterVersion): 
 
 /** `agents: 0.2.0 (3 agents), 0.1.0 (1 agent)`, the most frequent first. */
 function agentsLine({ slaves }: AgentListJson): string {
-  const groups = [...groupBy(slaves, releaseOf)].sort(([, a], [, b]) => b.length - a.length);
+  const groups = [...Map.groupBy(slaves, releaseOf)].sort(([, a], [, b]) => b.length - a.length);
   const parts = groups.map(([release, agents]) => `${release} (${counted(agents.length, 'agent')})`);
   return `agents: ${parts.join(', ') || 'none'}`;
 }

@@ -1,7 +1,6 @@
 /** scancel: stops jobs and members of arrays, or sends them a signal. */
 import { constants } from 'node:os';
 import { MeteError } from '../../base/errors.js';
-import { groupBy } from '../../base/group-by.js';
 import { ownUser } from '../../base/own-user.js';
 import type { CallerJson, JobRecord } from '../../protocol/job-records.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
@@ -150,7 +149,7 @@ export const scancel: SlurmCommand = {
     }
 
     // Later jobs first: one that waits for an earlier job would start when that is stopped.
-    for (const [job, rows] of [...groupBy(selected.rows, (row) => row.job)].reverse()) {
+    for (const [job, rows] of [...Map.groupBy(selected.rows, (row) => row.job)].reverse()) {
       // `scancel --me` must not stop the user's services.
       if (ids === undefined && !isOfSlurm(rows[0]!)) {
         context.err(`scancel: job ${job.number} was not submitted by sbatch or srun; name its id to cancel it`);

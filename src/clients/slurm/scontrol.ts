@@ -1,5 +1,4 @@
 /** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds, requeues or updates jobs. */
-import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
 import { printableCell } from '../../base/printable.js';
 import type { CommandContext } from '../cli/context.js';
@@ -141,7 +140,7 @@ async function rowsByJob(
   const jobs = await readJobs(request, { number: ids.map(({ number }) => number) });
   const unknown = ids.find((id) => rowsWithIds(jobs, [id]).length === 0);
   if (unknown !== undefined) throw new SlurmError(`${UNKNOWN_JOB}: ${unknown.text}`);
-  return groupBy(rowsWithIds(jobs, ids), (row) => row.job);
+  return Map.groupBy(rowsWithIds(jobs, ids), (row) => row.job);
 }
 
 async function change(action: string, words: readonly string[], context: CommandContext): Promise<void> {

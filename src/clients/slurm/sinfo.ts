@@ -1,5 +1,4 @@
 /** sinfo: lists partitions and nodes. Nodes share a row if they agree in all fields that are not sums or lists. */
-import { groupBy } from '../../base/group-by.js';
 import { connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
@@ -154,7 +153,7 @@ export const sinfo: SlurmCommand = {
     const shared = columns.flatMap(({ field }) => (field === null || SUMS.includes(field) ? [] : [field]));
     const nodeOf = (row: Row): unknown => (options.has('list-reasons') ? row.nodes[0] : row);
     const keyOf = options.has('Node') ? nodeOf : (row: Row) => shared.map((field) => field[3](row)).join('\n');
-    const rows = [...groupBy(members, keyOf).values()].map((group) => ({
+    const rows = [...Map.groupBy(members, keyOf).values()].map((group) => ({
       partition: group[0]!.partition,
       nodes: [...new Set(group.flatMap(({ nodes }) => nodes))],
     }));

@@ -1,6 +1,6 @@
 /**
- * Decompresses zstd, which Node has only since 22.15, with the reference library compiled to WebAssembly (zstddec). It
- * is synchronous, verifies checksums and supports several frames.
+ * Decompresses zstd with the reference library compiled to WebAssembly (zstddec), because Node's decoder has no
+ * synchronous stream. It verifies checksums and supports several frames.
  */
 
 /** Compressed bytes per step. */

@@ -112,7 +112,7 @@ export class LauncherConnection {
     let isWelcome = false;
     const reader = new FrameReader();
     const welcome = new Promise<Frame>((resolve, reject) => {
-      socket.on('data', (bytes) => {
+      socket.on('data', (bytes: Buffer) => {
         for (const frame of reader.read(bytes)) {
           if (frame.type === Type.WELCOME) resolve(frame);
           else this.take(frame);

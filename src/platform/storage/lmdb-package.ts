@@ -4,7 +4,7 @@ import { errorMessage, MeteError } from '../../base/errors.js';
 import { requireInPackage } from '../../base/package-folder.js';
 
 /** The version that mete uses, and what its published binary for Linux needs. */
-export const LMDB_RELEASE = { version: '3.5.6', glibc: '2.34' };
+export const LMDB_RELEASE = { version: '3.5.12', glibc: '2.34' };
 
 /** How the dynamic loader reports a C or C++ library that is too old. */
 const MISSING_VERSION = /version `((?:GLIBC|GLIBCXX|CXXABI)_[\d.]+)' not found/;

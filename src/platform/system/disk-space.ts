@@ -4,7 +4,7 @@ import { type StatsFs, statfsSync, statSync } from 'node:fs';
 import { orElse } from '../../base/or-else.js';
 
 /** The result of statfs(2), with the device of its path. Only recent versions of Node report `frsize`. */
-export interface DiskCounts extends StatsFs {
+export interface DiskCounts extends Omit<StatsFs, 'frsize'> {
   readonly frsize?: number;
   readonly device: number;
 }

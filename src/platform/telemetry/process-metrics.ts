@@ -2,7 +2,7 @@
  * Metrics of the machine (Mesos' `system/…`) and of the Node process (`process/…`): memory, CPU time, event loop delay.
  */
 import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
-import { type IntervalHistogram, monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { type Histogram, monitorEventLoopDelay, performance } from 'node:perf_hooks';
 
 export interface ProcessMetrics {
   read(): Record<string, number>;
@@ -51,7 +51,7 @@ export function watchProcess(nowMs: () => number = () => performance.now()): Pro
     delay.reset();
     loop = performance.eventLoopUtilization();
   };
-  const late = ({ count }: IntervalHistogram, nanoseconds: number): number =>
+  const late = ({ count }: Histogram, nanoseconds: number): number =>
     count === 0 ? 0 : Math.max(0, nanoseconds / NANOSECONDS - RESOLUTION_MS);
   /** The maximum delay since the last read; cached for a second, so that concurrent clients get the same value. */
   const longestOfLatest = (): number => {

@@ -40,8 +40,13 @@ export function makeArray<T extends Type.TSchema>(items: T, keywords: Keywords):
   return typed({ type: 'array', items, ...keywords });
 }
 
-export function makeRecord<T extends Type.TSchema>(value: T, keywords: Keywords): Type.TRecord<'^.*$', T> {
-  return typed({ type: 'object', patternProperties: { '^.*$': value }, ...keywords });
+/** The pattern that TypeBox reads as any string. */
+const ANY_KEY = '^[\\s\\S]*$';
+
+export type RecordOf<T extends Type.TSchema> = Type.TRecord<typeof ANY_KEY, T>;
+
+export function makeRecord<T extends Type.TSchema>(value: T, keywords: Keywords): RecordOf<T> {
+  return typed({ type: 'object', patternProperties: { [ANY_KEY]: value }, ...keywords });
 }
 
 /** A property is required unless it has TypeBox' mark `~optional`. */

@@ -14,6 +14,7 @@ import {
   makeObject,
   makeRecord,
   makeString,
+  type RecordOf,
 } from './json-schema.js';
 
 /** Format of a value in Mesos v1 JSON. */
@@ -153,7 +154,7 @@ export function longList<T extends Type.TSchema>(item: T, description: string): 
 }
 
 /** A map from names to values. */
-export function map<T extends Type.TSchema>(value: T, description: string, v1?: V1): Type.TRecord<'^.*$', T> {
+export function map<T extends Type.TSchema>(value: T, description: string, v1?: V1): RecordOf<T> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }) };
   return makeRecord(value, options);
 }

@@ -2,7 +2,6 @@
  * The policy `demanding` of model frameworks, for runs with preemption: jobs with priorities, some of them gangs or
  * protected, wait with stated demand. A job is launched again, with the same task names, if it was preempted.
  */
-import { groupBy } from '../../base/group-by.js';
 import { createRandom } from '../../base/random.js';
 import type { Label } from '../../protocol/messages/common.js';
 import type { DemandRequestMessage } from '../../protocol/messages/demand.js';
@@ -118,7 +117,7 @@ function amountOf({ resources }: OfferMessage, name: string): number {
 
 /** Launches one job on each offer, or on the offers of a gang. */
 export function useOffers(state: FrameworkModelState, at: number, effects: FrameworkEffects): void {
-  for (const offers of groupBy([...state.offers.values()], ({ id, gang }) => gang ?? id).values()) {
+  for (const offers of Map.groupBy([...state.offers.values()], ({ id, gang }) => gang ?? id).values()) {
     const free = new Map(offers.map((offer) => [offer, amountOf(offer, 'cpus')]));
     const mem = offers.reduce((sum, offer) => sum + amountOf(offer, 'mem'), 0);
     const isGang = offers[0]!.gang !== undefined;

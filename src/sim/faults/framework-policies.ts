@@ -3,7 +3,6 @@
  * declines others with a long filter. holder: keeps offers for some time, then merges those of one agent. churning:
  * short tasks, many killed early, suppresses and revives. manual: does nothing by itself.
  */
-import { groupBy } from '../../base/group-by.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.js';
@@ -117,7 +116,7 @@ function randomPlay(state: FrameworkModelState): TaskBehavior {
 
 function byAgent(state: FrameworkModelState): OfferMessage[][] {
   const keyOf = (offer: OfferMessage): string => `${offer.agentId} ${offer.allocationInfo?.role ?? ''}`;
-  return [...groupBy(state.offers.values(), keyOf).values()];
+  return [...Map.groupBy(state.offers.values(), keyOf).values()];
 }
 
 function fillAll(state: FrameworkModelState, at: number, effects: FrameworkEffects): void {

@@ -98,7 +98,7 @@ export function serveParent(open: (setup: Setup) => Promise<Workload>): () => vo
       .catch((error: unknown) => {
         reply({ fault: errorMessage(error) });
         process.exitCode = 1;
-        process.disconnect(); // the parent reports that this process has gone
+        process.disconnect?.(); // the parent reports that this process has gone
       });
   });
   return () => worker?.close(leaves);

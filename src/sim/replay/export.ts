@@ -3,7 +3,6 @@
  * Unsupported events are counted and reported; docs/tools/journals.md lists them.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
-import { groupBy } from '../../base/group-by.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { Agent, Framework } from '../../master/core/state.js';
 import type { AttributeMessage } from '../../protocol/messages/common.js';
@@ -145,7 +144,7 @@ function offersText({ scenario: { names } }: ScriptWriter, offers: readonly Offe
 function ofLargestRole(offers: readonly OfferMessage[]): OfferMessage[] {
   const cpusIn = (some: OfferMessage[]): number =>
     resourcesFromMessages(some.flatMap(({ resources }) => resources)).get('cpus');
-  const byRole = groupBy(offers, ({ allocationInfo }) => allocationInfo?.role);
+  const byRole = Map.groupBy(offers, ({ allocationInfo }) => allocationInfo?.role);
   return [...byRole.values()].sort((a, b) => cpusIn(b) - cpusIn(a))[0]!;
 }
 
@@ -205,7 +204,7 @@ function exportAccept(context: ExportContext, framework: string, { operations, f
   const launched = tasks.filter(({ taskId }) => replay.state.frameworks.get(known as never)?.tasks.has(taskId));
   if (launched.length < tasks.length) writer.skip('rejected launches');
 
-  for (const [agent, some] of groupBy(launched, ({ agentId }) => names.agent(agentId))) {
+  for (const [agent, some] of Map.groupBy(launched, ({ agentId }) => names.agent(agentId))) {
     const own = { ...context, offered: [agent] };
     claimAgent(own, framework);
     accept(own, some);

@@ -5,7 +5,6 @@
  * finish wants more of the same; other frameworks want nothing. Deactivated agents and disconnected frameworks keep
  * their tasks and get no offers.
  */
-import { groupBy } from '../../base/group-by.js';
 import type { DemandJson } from '../../protocol/master-responses.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { OPERATOR_RESPONSES, OperatorResponseBody } from '../../protocol/messages/operator.js';
@@ -50,12 +49,12 @@ export function simulateSnapshot({ state, atMs, demand }: ClusterSnapshot, seed:
     agents.set(agentInfo.id!, made);
     if (!active) withheld.add(made);
   }
-  const running = groupBy(
+  const running = Map.groupBy(
     (state.getTasks.tasks ?? []).filter((task) => !isTerminal(task.state)),
     frameworkOf,
   );
-  const completed = groupBy(state.getTasks.completedTasks ?? [], frameworkOf);
-  const executors = groupBy(state.getExecutors.executors ?? [], ({ executorInfo }) => executorInfo.frameworkId);
+  const completed = Map.groupBy(state.getTasks.completedTasks ?? [], frameworkOf);
+  const executors = Map.groupBy(state.getExecutors.executors ?? [], ({ executorInfo }) => executorInfo.frameworkId);
   const frameworks = new Map<FrameworkId, SimulatedFramework>();
   const batches: TaskBatch[] = [];
   const origins = new Map<TaskId, TaskMessage>();

@@ -1,7 +1,6 @@
 /** The fairness index of a simulation. Weights divide resources among siblings, so only siblings are compared. */
 import { dominantShare } from '../../allocator/engine/share-order.js';
 import { ownValue } from '../../base/fields.js';
-import { groupBy } from '../../base/group-by.js';
 import type { SimulatedFramework } from './model/framework-state.js';
 import { type UsageLedger, waitingNeeds } from './usage-ledger.js';
 
@@ -31,7 +30,7 @@ export class Fairness {
   /** The lowest index among siblings with waiting tasks; null if no two compete. */
   index(frameworks: readonly SimulatedFramework[]): number | null {
     const withBacklog = frameworks.filter(({ backlog }) => backlog.count > 0);
-    const waiting = groupBy(withBacklog, ({ plan }) => plan.role);
+    const waiting = Map.groupBy(withBacklog, ({ plan }) => plan.role);
 
     let lowest: number | null = null;
     for (const branches of this.siblings) {
@@ -46,7 +45,7 @@ export class Fairness {
 
   private addChildren(parent: string, below: readonly string[], depth: number): void {
     const branches: Branch[] = [];
-    for (const [path, roles] of groupBy(below, (role) => role.split('/', depth).join('/'))) {
+    for (const [path, roles] of Map.groupBy(below, (role) => role.split('/', depth).join('/'))) {
       const weight = path === parent ? 1 : (ownValue(this.weights, path) ?? 1);
       branches.push({ weight, roles });
       if (roles.length > 1) this.addChildren(path, roles, depth + 1);

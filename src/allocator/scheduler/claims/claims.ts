@@ -1,5 +1,4 @@
 /** Creates and ends claims, and computes the resources that they keep free. choice.ts chooses their agents. */
-import { groupBy } from '../../../base/group-by.js';
 import type { AllocatorState } from '../../state.js';
 import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
 import { freeGpusOfModel, usesSomeGpus } from '../cluster/gpus.js';
@@ -145,7 +144,7 @@ export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: E
     const usable = hosts.filter(
       (host) => tasksOnEmpty(cache, entry.shape, host, false) > 0 && suits(entry.shape, host),
     );
-    const placements = [...groupBy(usable, (host) => host)].map(([host, { length }]) => ({ host, tasks: length }));
+    const placements = [...Map.groupBy(usable, (host) => host)].map(([host, { length }]) => ({ host, tasks: length }));
 
     const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
     for (const host of hasParts(claim, placements) ? [] : replaceParts(cache, claim, placements))

@@ -1,5 +1,4 @@
 /** For tasks that do not fit now, finds the agents on which they can start soonest. Used for claims and estimates. */
-import { groupBy } from '../../../base/group-by.js';
 import { insertionPoint } from '../../../base/insertion-point.js';
 import { agentOrder } from '../cluster/families.js';
 import { afterMaintenance, groupOf, capacityOn } from '../cluster/filters.js';
@@ -212,7 +211,7 @@ function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly
   slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
 
   let best: readonly TimeSlot[] = [];
-  for (const ofGroup of groupBy(slots, ({ host }) => groupOf(taskClass, host)).values()) {
+  for (const ofGroup of Map.groupBy(slots, ({ host }) => groupOf(taskClass, host)).values()) {
     const packed = soonestPacked(taskClass, ofGroup);
     if (packed.length > 0 && (best.length === 0 || isSooner(packed.at(-1)!, best.at(-1)!))) best = packed;
   }

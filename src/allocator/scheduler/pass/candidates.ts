@@ -1,6 +1,5 @@
 /** The candidate agents of one scan. No resources become free during a scan, so the lists stay valid until its end. */
 import { cached } from '../../../base/cached.js';
-import { groupBy } from '../../../base/group-by.js';
 import { sumOfSections } from '../cluster/sections.js';
 import type { TaskClass, Host } from '../model.js';
 
@@ -13,7 +12,7 @@ interface Source {
 const NO_MORE = (): boolean => false;
 
 /** The list of all agents is divided only once, since it is replaced whenever an agent changes. */
-const byFamily = cached((hosts: readonly Host[]) => groupBy(hosts, ({ family }) => family));
+const byFamily = cached((hosts: readonly Host[]) => Map.groupBy(hosts, ({ family }) => family));
 
 /**
  * The agents of `sources` that pass the filter `isSelected`, in the order in which they are tried. The filter runs

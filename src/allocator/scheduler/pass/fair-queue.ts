@@ -2,7 +2,6 @@
  * Yields the waiting requests in fair-share order, from a tree of heaps: roles, then tiers, then users. Starting a task
  * raises the shares of its user and roles, so the order changes during the iteration.
  */
-import { groupBy } from '../../../base/group-by.js';
 import { Heap } from '../../../base/heap.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
@@ -117,7 +116,7 @@ export class FairQueue<T extends Waiting = Entry> {
     for (const [role, queues] of cache.queuesOf) {
       const parent = nodeOf(state.roleSorter.leafOf(role.name));
       const users = new Map<string, QueueNode[]>();
-      for (const [tier, ofTier] of groupBy([...queues], (queue) => queue.tier)) {
+      for (const [tier, ofTier] of Map.groupBy([...queues], (queue) => queue.tier)) {
         const node = newNode(parent, -tier, 0, null);
         for (const queue of ofTier) {
           const user = newNode(node, shareOfUser(state, queue), 1, { queue, at: 0 }, servedMsOf(state, queue));

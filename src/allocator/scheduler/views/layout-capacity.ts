@@ -2,7 +2,6 @@
  * Checks whether an idle cluster could run a request with per-agent requirements, such as 4 whole agents. The check
  * does not need the scheduler's cache, so it can run as soon as a job is submitted.
  */
-import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities, type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { countTasks } from '../../demand/demand.js';
@@ -49,7 +48,7 @@ export function capacityForLayout(
   });
 
   let best: LayoutCapacity = { agents: 0, capacity: 0, least: null };
-  for (const group of groupBy(candidates, ({ place }) => place).values()) {
+  for (const group of Map.groupBy(candidates, ({ place }) => place).values()) {
     const largest = group.toSorted((a, b) => b.tasks - a.tasks).slice(0, maxAgents);
     const capacity = largest.reduce((sum, { tasks }) => sum + tasks, 0);
     if (capacity >= count && group.length >= minAgents) {

@@ -74,7 +74,7 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
     await stopped;
     close();
     // An open IPC channel would keep the process alive.
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
     done(ExitCode.OK);
   });
 }

@@ -1,6 +1,5 @@
 /** `mete reserve`: resources of agents that only one role is offered. */
 import { invalid, MeteError } from '../../../base/errors.js';
-import { groupBy } from '../../../base/group-by.js';
 import { RESOURCES } from '../../../daemon/settings/cluster-types.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import type { Reservation } from '../../../resources/descriptor.js';
@@ -37,7 +36,7 @@ interface ShownReservation {
 
 /** The reservations of an agent by role, type and principal; volumes are a part of them. */
 function reservationsOn(agent: AgentJson): ShownReservation[] {
-  const groups = groupBy(resourcesOf(agent).reserved.lots, ({ descriptor }) => {
+  const groups = Map.groupBy(resourcesOf(agent).reserved.lots, ({ descriptor }) => {
     const { role, type, principal } = descriptor.reservations.at(-1)!;
     return JSON.stringify([role, type, principal]);
   });

@@ -1,7 +1,6 @@
 /** Finds the tasks that an operand of `mete logs`, `files` or `status` means. */
 import { nextBackoffMs } from '../../../base/backoff.js';
 import { MeteError } from '../../../base/errors.js';
-import { groupBy } from '../../../base/group-by.js';
 import { sleep } from '../../../base/wait.js';
 import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
@@ -51,7 +50,7 @@ export async function runsCalled(lookup: Lookup, text: string): Promise<TaskJson
   const since = lookup.isPrevious === true ? 0 : live.reduce((latest, task) => Math.max(latest, startOf(task)), 0);
   const past =
     since === Infinity ? [] : await pastTasks(runLookupOf(lookup), { name: text, since: String(since) }, 4, () => true);
-  const byTask = groupBy([...live, ...past], ({ framework_id, id }) => `${framework_id}/${id}`);
+  const byTask = Map.groupBy([...live, ...past], ({ framework_id, id }) => `${framework_id}/${id}`);
   return [...byTask.values()]
     .flatMap((same) => same.slice(0, 1))
     .sort((a, b) => Number(isTerminal(a.state)) - Number(isTerminal(b.state)) || startOf(b) - startOf(a));

@@ -4,7 +4,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
-import { groupBy } from '../../../base/group-by.js';
 import { LogReader } from '../../../platform/http/log-reader.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
 import { MAX_OUTPUT_DIRECTORIES } from '../../../protocol/agent-responses.js';
@@ -70,7 +69,7 @@ export class WholeOutput {
   }
 
   private async printBatch(tasks: readonly TaskJson[]): Promise<void> {
-    const byAgent = [...groupBy(tasks, ({ slave_id }) => slave_id)];
+    const byAgent = [...Map.groupBy(tasks, ({ slave_id }) => slave_id)];
     const short = new Map(byAgent.map(([agentId, own]) => [agentId, this.readShort(own)]));
     const reads: Promise<Stream[]>[] = [];
     let started = 0;

@@ -264,7 +264,7 @@ async function build(
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node22',
     conditions: exportConditions(),
     write: false,
     outfile: resolve('bundle.mjs'),

@@ -126,7 +126,7 @@ export class TypeScriptConfigs {
 
     const loader = /tsx?$/.exec(extname(path))![0] as Loader;
     const tsconfigRaw = { compilerOptions: config.options };
-    const form = { sourcefile: path, sourcemap: 'inline', target: 'node20', logLevel: 'silent' } as const;
+    const form = { sourcefile: path, sourcemap: 'inline', target: 'node22', logLevel: 'silent' } as const;
     try {
       return (await loadEsbuild().transform(text, { ...form, loader, tsconfigRaw })).code;
     } catch (cause) {

@@ -10,7 +10,7 @@ import { ChangeWatch, WATCHABLE } from './change-watch.js';
 
 /** The types of tmpfs and ramfs, where a write through mmap(2) changes no time. */
 const IN_MEMORY = [0x01021994, 0x858458f6];
-const MAY_BE_MISSING = { throwIfNoEntry: false };
+const MAY_BE_MISSING = { throwIfNoEntry: false, bigint: false } as const;
 
 type Changes = 'none' | 'folders' | 'files';
 

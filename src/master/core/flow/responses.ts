@@ -4,7 +4,6 @@
 import type { Filters } from '../../../allocator/model.js';
 import { refuseMs } from '../../../allocator/offers/allocated-resources.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
-import { groupBy } from '../../../base/group-by.js';
 import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
 import type { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
@@ -141,7 +140,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   // Offer the declined agents to other clients right away. The exception is an offer for a stated demand that was
   // declined without an offer filter: its resources would go straight back to the same framework.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
-  for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
+  for (const [role, ofRole] of Map.groupBy(movable, (offer) => offer.role)) {
     const recipient = recipients.get(role);
     if (recipient !== undefined && isRationed(state, recipient)) transition(state, recipient, 'changed');
 

@@ -6,7 +6,6 @@
  * call. If an ACCEPT over HTTP cannot be parsed, its offers are rescinded, since many frameworks never decline an offer
  * that they have tried to accept.
  */
-import { groupBy } from '../../../base/group-by.js';
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { discardOffer, rescindGang } from '../offers/offers.js';
 import { dropOperation } from '../operations/resource-operations.js';
@@ -57,8 +56,8 @@ export function callRefused(state: MasterState, event: CallRefused, effects: Mas
 function countFailedTasks(state: MasterState, framework: Framework, tasks: CallRefused['tasks']): void {
   if (tasks.length === 0 || framework.demandRoles.size === 0) return;
 
-  const offersByAgent = groupBy(openOffersOf(framework), ({ agentId }): string | undefined => agentId);
-  for (const [agentId, refused] of groupBy(tasks, (task) => task.agentId)) {
+  const offersByAgent = Map.groupBy(openOffersOf(framework), ({ agentId }): string | undefined => agentId);
+  for (const [agentId, refused] of Map.groupBy(tasks, (task) => task.agentId)) {
     const [offer, ...others] = offersByAgent.get(agentId) ?? [];
     if (offer === undefined || others.some(({ role }) => role !== offer.role)) continue;
 

@@ -3,7 +3,6 @@
  * resources it would free for the preemptor.
  */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
-import { groupBy } from '../../../base/group-by.js';
 import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, hasPort, isPlain, takeForTask } from '../../../resources/task-resources.js';
@@ -116,7 +115,7 @@ function isStaying(task: Task): boolean {
 export function hasGrownGang(victims: readonly Victim[]): boolean {
   const members = victims.flatMap(({ tasks }) => tasks).filter((task) => gangOf(task) !== undefined);
   const known = new Set(members);
-  for (const [framework, own] of groupBy(members, (task) => task.framework)) {
+  for (const [framework, own] of Map.groupBy(members, (task) => task.framework)) {
     const gangs = new Set(own.map(gangOf));
     for (const task of framework.tasks.values()) {
       if (!known.has(task) && isStaying(task) && gangs.has(gangOf(task))) return true;

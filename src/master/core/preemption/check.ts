@@ -6,7 +6,6 @@
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage } from '../../../allocator/preemption/shortages.js';
 import { backoffMs } from '../../../base/backoff.js';
-import { groupBy } from '../../../base/group-by.js';
 import { compareUtf8 } from '../../../base/utf8.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
@@ -146,7 +145,7 @@ function viewFor({ state, preemption: own }: Search, shortage: Shortage): Reques
   if ((shortage.taskClass?.maxPerAgent ?? Infinity) === Infinity) return view;
 
   const rooms = runningFor(own, shortage).flatMap((one) => one.rooms);
-  const roomsOn = groupBy(rooms, ({ agent }): string => agent.id);
+  const roomsOn = Map.groupBy(rooms, ({ agent }): string => agent.id);
   const allowedOn = (id: string): number =>
     (roomsOn.get(id) ?? []).reduce((left, { tasks }) => left - tasks, view.allowedOn(id));
   return { ...view, allowedOn, placeOf: (id) => (allowedOn(id) > 0 ? view.placeOf(id) : null) };

@@ -2,7 +2,6 @@
  * Plans one preemption: samples agents, selects victims, and verifies the result in a trial on a copy of the allocator.
  */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
-import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
@@ -159,7 +158,7 @@ function* suitable(
   for (const agent of first) yield* suited(agent);
 
   let agents = search.agents();
-  if (request.near !== undefined) agents = [...groupBy(agents, ({ id }) => view.placeOf(id)).values()].flat();
+  if (request.near !== undefined) agents = [...Map.groupBy(agents, ({ id }) => view.placeOf(id)).values()].flat();
 
   const start = position.cursor;
   for (let at = 0; at < agents.length; at++) {
@@ -205,7 +204,7 @@ function trySelection(
 ): Decision | number {
   const sites = [...placed.keys()];
   const ended = victims.flatMap((victim) => victim.tasks);
-  const endedOn = groupBy(ended, ({ agent }) => agent);
+  const endedOn = Map.groupBy(ended, ({ agent }) => agent);
   const offers = sites.flatMap((site) => site.offers);
   const gathered = sites.map(({ agent }) => ({ role: entitlement.role, resources: view.gathered(agent.id) }));
   const calls = state.allocator.preemption;

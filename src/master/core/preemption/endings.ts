@@ -1,7 +1,6 @@
 /**
  * Terminates victims: sends their notices, kills them, marks their final status as preempted, and counts the lost work.
  */
-import { groupBy } from '../../../base/group-by.js';
 import { warningIn } from '../../../protocol/messages/task-signals.js';
 import { isTerminal, type TaskStatus, withoutEndFields } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
@@ -34,9 +33,9 @@ export function giveNotice(
     own.noticed.add(task);
   }
 
-  for (const [framework, ofFramework] of groupBy(fresh, (task) => task.framework)) {
+  for (const [framework, ofFramework] of Map.groupBy(fresh, (task) => task.framework)) {
     const made: InverseOffer[] = [];
-    for (const [agent, tasks] of groupBy(ofFramework, (task) => task.agent!)) {
+    for (const [agent, tasks] of Map.groupBy(ofFramework, (task) => task.agent!)) {
       const isSent = framework.active && deadlineMs > state.nowMs;
       const inverseOffer = isSent ? makeInverseOffer(state, framework, agent, tasks, deadlineMs) : null;
       if (inverseOffer !== null) made.push(inverseOffer);

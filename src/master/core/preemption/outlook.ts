@@ -4,7 +4,6 @@
  * one large victim, instead of killing one victim each.
  */
 import type { OfRole } from '../../../allocator/preemption/trial.js';
-import { groupBy } from '../../../base/group-by.js';
 import { Resources } from '../../../resources/resources.js';
 import type { Agent, Task } from '../state.js';
 import type { Preemption, Room, Victim } from './model.js';
@@ -75,7 +74,7 @@ export class Outlook {
   }
 
   private tasksByAgent(victims: readonly Victim[]): Map<Agent, Task[]> {
-    return groupBy(this.furtherTasks(victims), ({ agent }) => agent!);
+    return Map.groupBy(this.furtherTasks(victims), ({ agent }) => agent!);
   }
 
   private furtherTasks(victims: readonly Victim[]): Task[] {

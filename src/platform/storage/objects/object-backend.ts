@@ -43,7 +43,7 @@ export function spaceOfKey(key: string): string | null {
 
 /** Hashes in another thread, to avoid blocking the event loop. */
 export async function digestOf(content: Uint8Array): Promise<string> {
-  return `sha256:${Buffer.from(await webcrypto.subtle.digest('SHA-256', content)).toString('hex')}`;
+  return `sha256:${Buffer.from(await webcrypto.subtle.digest('SHA-256', content as Uint8Array<ArrayBuffer>)).toString('hex')}`;
 }
 
 /** Null if there is no such object. */

@@ -1,5 +1,4 @@
 /** How a simulated framework asks for offers and responds to them. */
-import { groupBy } from '../../../base/group-by.js';
 import type { CommandInfo, Label } from '../../../protocol/messages/common.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
@@ -107,7 +106,7 @@ function respondWithWholeJobs(
   outlet: FrameworkOutlet,
 ): void {
   const { backlog, plan } = framework;
-  const agents = new Set(groupBy(offers, ({ agentId }) => agentId).values());
+  const agents = new Set(Map.groupBy(offers, ({ agentId }) => agentId).values());
   while (backlog.count > 0) {
     const { needs, left } = backlog.waiting[0]!;
     const fitting = [...agents].filter((own) => roomFor(offeredBy(combined(own)), needs) > 0);
