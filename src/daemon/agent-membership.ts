@@ -21,6 +21,7 @@ import type { TlsIdentity } from '../platform/tls/tls.js';
 import type { Transport } from '../platform/transport/transport.js';
 import type { JoinJson } from '../protocol/join.js';
 import { allowsClearText } from './access-options.js';
+import { MasterAccount } from './master-account.js';
 import { hostsOf } from './master-authority.js';
 import type { PlacedAgentConfiguration } from './settings/agent-settings.js';
 
@@ -58,6 +59,7 @@ export class AgentMembership {
   readonly tls = new IssuedTls();
   private readonly path: string;
   private readonly key: string;
+  private readonly account: MasterAccount;
   private joined: Joined | null;
   /** Null once it is used. */
   private token: JoinToken | null;
@@ -72,6 +74,7 @@ export class AgentMembership {
     private readonly onRefused: (error: MeteError) => void,
   ) {
     this.path = join(config.workDir, 'membership.json');
+    this.account = new MasterAccount(config.workDir);
     this.joined = readJoined(this.path);
     this.key = this.joined?.key ?? newKey();
     if (this.joined !== null) this.tls.use(this.joined, this.joined.ca);
@@ -106,8 +109,11 @@ export class AgentMembership {
       const tls = this.tlsToMaster;
       // With a password, the master proves that it knows the secret.
       const trust =
-        tls === null ? { checksListener: !insecure && credential === undefined } : { tls, server: 'master' as const };
+        tls === null
+          ? { checksListener: !insecure && credential === undefined && this.account.accepts }
+          : { tls, server: 'master' as const };
       const link = await transport.connect({ ...options, ...trust });
+      if (tls === null && !insecure) this.account.keep();
       void this.renew();
       return link;
     };
@@ -160,7 +166,7 @@ export class AgentMembership {
     const applicant = this.applicant();
     try {
       if (joined === null) {
-        const { cert, ca } = await requestCertificate(applicant, null);
+        const { cert, ca } = await requestCertificate({ ...applicant, checksListener: this.account.accepts }, null);
         return this.tls.use({ cert, key: this.key }, ca);
       }
       const isOld = Date.now() - Date.parse(new X509Certificate(joined.cert).validFrom) > RENEWAL_AGE_MS;

@@ -1,6 +1,8 @@
 /** The HTTP routes of the master. Reads are views of its state; writes go through the core as operator calls. */
 import type { LogFunction } from '../../base/core.js';
 import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
+import { hostOf } from '../../base/failure-limit.js';
+import { isLoopback } from '../../base/host-port.js';
 import { endpointRoutes } from '../../platform/http/endpoints.js';
 import { type FileEndpoint, fileRoutes } from '../../platform/http/file-routes.js';
 import { processRoutes } from '../../platform/http/process-routes.js';
@@ -138,7 +140,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       : authorizeRequest(access, exchange, 'readonly', 'ACCESS_MESOS_LOG');
   const pages: Route[] = [
     ...sessionRoutes(access),
-    ...signInLinkRoutes(access),
+    ...signInLinkRoutes(access, membership === null || isLoopback(hostOf(address)) ? null : address),
     ...agentRoutes({ state, keys: driver.agentKeys, access, authority: membership?.authority, nowMs }),
     ...memberRoutes({ membership, address, state, access, leadershipStatus }),
     ...options.jobRoutes(access),

@@ -125,7 +125,12 @@ interface Doubts {
 }
 
 /** Why a request without a valid credential is refused in a realm that does not require one; null if it is not. */
-function anonymousRefusal(request: ExchangeRequest, realm: Realm, isClosed: boolean): string | null {
+function anonymousRefusal(
+  request: ExchangeRequest,
+  realm: Realm,
+  isClosed: boolean,
+  hasPasswords: boolean,
+): string | null {
   if (isReadByOtherPage(request)) return 'pages of other origins need a token';
   if (!isClosed) return null;
 
@@ -133,7 +138,10 @@ function anonymousRefusal(request: ExchangeRequest, realm: Realm, isClosed: bool
   if (realm === 'executor') {
     return headers['authorization'] === undefined && local?.uid != null ? null : 'the executor needs its token';
   }
-  if (headers['authorization'] !== undefined || certificate !== undefined) return 'the credential is not valid here';
+  // A server without passwords cannot judge one, so the socket decides.
+  const isJudged =
+    headers['authorization'] !== undefined && (hasPasswords || !/^basic /i.test(headers['authorization']));
+  if (isJudged || certificate !== undefined) return 'the credential is not valid here';
   return local?.isOperator === true ? null : strangerText(local);
 }
 
@@ -207,7 +215,7 @@ export function createAccess(options: AccessOptions): Access {
     const found = identify(request, realm);
     if ('subject' in found) return admit(exchange, realm, found);
 
-    const refusal = protectedRealms.has(realm) ? '' : anonymousRefusal(request, realm, isClosed);
+    const refusal = protectedRealms.has(realm) ? '' : anonymousRefusal(request, realm, isClosed, credentials.size > 0);
     if (refusal === null && options.isKnownHost?.(request) !== false) {
       exchange.admit?.();
       return null;

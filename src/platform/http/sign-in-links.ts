@@ -15,7 +15,8 @@ const VALID_MS = 5 * 60_000;
 const NOT_OWN = '403 Forbidden. A session or token gets no link: it could renew itself for ever.';
 const USED = 'This link was used, or has expired. Run mete ui for a new one.\n';
 
-export function signInLinkRoutes(access: Access): Route[] {
+/** `secureHost`: where other machines reach this server with TLS, if a client in clear text may be asking for one. */
+export function signInLinkRoutes(access: Access, secureHost: string | null): Route[] {
   const codes = new Tickets<SessionOwner>(undefined, VALID_MS);
   return [
     {
@@ -29,7 +30,8 @@ export function signInLinkRoutes(access: Access): Route[] {
 
         const code = codes.issue({ principal: principal ?? LOCAL_OPERATOR, certificateId });
         const { isSecure, headers } = exchange.request;
-        const url = `${isSecure === true ? 'https' : 'http'}://${headers['host'] ?? ''}${PATH}/${code}`;
+        const host = (isSecure === true ? null : secureHost) ?? headers['host'] ?? '';
+        const url = `${isSecure === true || secureHost !== null ? 'https' : 'http'}://${host}${PATH}/${code}`;
         respondJson(exchange, { url }, 200, { 'cache-control': 'no-store' });
       },
     },

@@ -52,15 +52,21 @@ function serverOf(socket: Socket): number | null {
   return isLocalConnection(socket) ? (farSocketOf(socket)?.uid ?? listenerAt(farEndOf(socket))) : null;
 }
 
+/** Whether a client checks the account of a server on its machine; a function also accepts further accounts. */
+export type ListenerCheck = boolean | ((uid: number) => boolean);
+
 /**
- * Ends a request before it is sent, if its server runs on this machine under another account than this one, root,
- * or the one that has run sudo.
- * Any account can listen on a free port, and would get the user's data or give orders to an agent.
+ * Ends a request before it is sent, if its server runs on this machine under another account than this one, root, or
+ * the one that has run sudo. Any account can listen on a free port, and would get the user's data or give orders to an
+ * agent.
  */
-export function refuseForeignListener(request: ClientRequest): void {
+export function refuseForeignListener(request: ClientRequest, accepts: ListenerCheck = commandsCheckListener()): void {
+  if (accepts === false) return;
+
   const check = (socket: Socket): void => {
     const uid = serverOf(socket);
     if (uid === null || isTrusted(uid) || String(uid) === process.env['SUDO_UID']) return;
+    if (accepts !== true && accepts(uid)) return;
 
     const message = `its port belongs to another account of this machine (uid ${uid})`;
     socket.destroy(Object.assign(new Error(message), { code: FOREIGN_LISTENER }));
@@ -72,7 +78,7 @@ export function refuseForeignListener(request: ClientRequest): void {
 }
 
 /** Root is an operator of every master on its machine. With the variable, a user accepts the master of anyone. */
-export function commandsCheckListener(): boolean {
+function commandsCheckListener(): boolean {
   return process.getuid?.() !== 0 && !['true', '1'].includes(process.env[TRUST_VARIABLE] ?? '');
 }
 

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
 import type { Purpose } from '../../base/peer-certificate.js';
-import { commandsCheckListener, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
+import { type ListenerCheck, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
 import { requestResponse } from './http-request.js';
 import { explainTls } from './tls-errors.js';
 import { clientOptions, type TlsIdentity } from './tls.js';
@@ -17,7 +17,7 @@ export interface FetchOptions {
   /** What the certificate of the server must be for. Default: anything. */
   readonly server?: Purpose;
   /** Whether a master in clear text on this machine must run as this user or as root. Default: as for commands. */
-  readonly checksListener?: boolean;
+  readonly checksListener?: ListenerCheck | undefined;
   /** Connections to reuse, of the URL's protocol. Default: a new one. */
   readonly pool?: Agent | undefined;
 }
@@ -79,7 +79,7 @@ export async function sendRequest(
   // A master that takes passwords often runs under an account of its own.
   const trustsSocket = tls === null && server === 'master' && !('authorization' in headers);
   const onRequest = (call: ClientRequest): void => {
-    if (trustsSocket && (options.checksListener ?? commandsCheckListener())) refuseForeignListener(call);
+    if (trustsSocket) refuseForeignListener(call, options.checksListener);
   };
 
   try {

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { JoinJson, JoinRequest } from '../../protocol/join.js';
+import type { ListenerCheck } from '../system/socket-owners.js';
 import { pem } from './der.js';
 import { sendRequest } from './fetch.js';
 import { digestOfAuthority, type JoinToken } from './join-token.js';
@@ -17,6 +18,8 @@ export interface Applicant extends Pick<JoinRequest, 'kind' | 'hostname' | 'host
   readonly master: string;
   /** The private key in PEM. */
   readonly key: string;
+  /** For a request in clear text. */
+  readonly checksListener?: ListenerCheck;
 }
 
 function refused(master: string, reason: string, kind: Applicant['kind']): MeteError {
@@ -52,7 +55,7 @@ async function authorityAt(master: string): Promise<string> {
  * NOT_AUTHENTICATED if the master refuses, UNAVAILABLE if another attempt may succeed.
  */
 export async function requestCertificate(
-  { master, key, ...wanted }: Applicant,
+  { master, key, checksListener, ...wanted }: Applicant,
   tls: TlsIdentity | null,
   secret?: string,
 ): Promise<JoinJson> {
@@ -66,7 +69,7 @@ export async function requestCertificate(
       body,
       signal,
       server: 'master',
-      checksListener: true,
+      checksListener,
     });
     return [response.status, (await response.text()).trim()];
   };

@@ -166,7 +166,7 @@ export interface ConnectOptions {
    * In clear text: whether a server on this machine must run as this user or as root. Default: as for commands
    * (socket-owners.ts).
    */
-  readonly checksListener?: boolean;
+  readonly checksListener?: boolean | ((uid: number) => boolean);
   readonly handlers: LinkHandlers;
   /** The proof for a ticket of the server (`LinkAdmission`); absent: the connection uses the HTTP port. */
   readonly proofFor?: (ticket: string) => string;

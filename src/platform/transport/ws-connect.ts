@@ -12,7 +12,7 @@ import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
-import { commandsCheckListener, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
+import { ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
 import { explainTls } from '../tls/tls-errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { LinkEnd } from './link-end.js';
@@ -122,7 +122,7 @@ function attempt(
     ...(tls === undefined ? {} : { createConnection: connectorOf(tls, server) }),
     headers: { ...headers, ...ownerKeyFor(url), [VERSION_HEADER]: String(PROTOCOL_VERSION) },
     finishRequest(request) {
-      if (tls === undefined && (checksListener ?? commandsCheckListener())) refuseForeignListener(request);
+      if (tls === undefined) refuseForeignListener(request, checksListener);
       request.end();
     },
     ...(localAddress === undefined ? {} : { localAddress }),

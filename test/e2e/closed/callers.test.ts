@@ -1,7 +1,7 @@
 /** Tries every route, call and message of a master and an agent with default settings, as each kind of caller. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { processRoutes } from '../../../src/platform/http/process-routes.js';
 import { externalAddress } from '../../../src/platform/transport/external-address.js';
 import { AGENT_CALLS as OF_AGENTS, AGENT_EVENTS } from '../../../src/protocol/messages/agent.js';

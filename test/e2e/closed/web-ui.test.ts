@@ -31,7 +31,7 @@ test(
     await assertFitsPhone(page);
 
     // The link is for a browser on the master's machine, which needs no TLS.
-    await page.goto((await server.succeed(`mete ui --master ${master}`)).trim().replace(/^http:/, 'https:'));
+    await page.goto((await server.succeed(`mete ui --master ${master}`)).trim());
     await page.getByText('(operator)').first().waitFor();
     await page.getByRole('link', { name: 'logs', exact: true }).click();
     await page.getByLabel('Output of the instances').getByText('written').waitFor();
