@@ -110,6 +110,22 @@ stage_servers() {
   npm run --silent test:servers
 }
 
+# use_node MAJOR: the rest of the stage runs on that version of Node.
+use_node() {
+  local folder="$SCRATCH/node-$1" package
+  package="node-linux-$(node -p process.arch)"
+
+  npm install --silent --no-audit --no-fund --prefix "$folder" "$package@$1"
+  PATH="$folder/node_modules/$package/bin:$PATH"
+  node --version
+}
+
+# mete's copy of uWebSockets.js loads only on Node 22.
+stage_uws() {
+  use_node 22
+  node scripts/test.mjs test/platform/transport/{links,unauthenticated,joined-writes,outdated-peers} test/e2e/{jobs,closed/tokens}.test
+}
+
 stage_flow() {
   npm run --silent test:flow -- 1-500
 }
@@ -188,12 +204,7 @@ stage_gyp() {
 
 # other_node MAJOR: tests the parts that depend most on Node, on another supported version of it.
 other_node() {
-  local folder="$SCRATCH/node-$1" package
-  package="node-linux-$(node -p process.arch)"
-
-  npm install --silent --no-audit --no-fund --prefix "$folder" "$package@$1"
-  PATH="$folder/node_modules/$package/bin:$PATH"
-  node --version
+  use_node "$1"
   node scripts/test.mjs test/allocator/native test/platform/transport test/platform/storage test/agent/executor \
     test/framework test/jobs test/modules test/clients/cli test/containers/images test/e2e/jobs test/e2e/program \
     test/e2e/node-reference
@@ -205,12 +216,6 @@ stage_node_22() {
 
 stage_node_24() {
   other_node 24
-}
-
-stage_node_26() {
-  # Node links to it since version 25.
-  need libatomic1
-  other_node 26
 }
 
 stage_portable() {

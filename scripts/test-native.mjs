@@ -1,6 +1,6 @@
 /**
  * `npm run test:native [-- --sanitize] [--required] [-- gtest options]`: the C++ tests, without Node. They need CMake,
- * a C++20 compiler and GoogleTest; if one is missing, prints a notice, or fails with --required.
+ * a C++23 compiler and GoogleTest; if one is missing, prints a notice, or fails with --required.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@
  * Any code point except surrogates, as the unit of `fc.string`. The built-in unit 'binary' generates the same, but each
  * process first fills a map with all 1,112,064 of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const FIRST_SURROGATE = 0xd800;
 const SURROGATES = 0x800;

@@ -201,7 +201,7 @@ async function startIn(
   const warn = (text: string): void => log('warn', text);
   const tls = tlsOfServer(config, environment, warn, 'agent');
   const reloadFailures = new Map<string, boolean>();
-  const transport = await openTransport(config.transport, tls, warn);
+  const transport = await openTransport(config.transport, tls, log);
   const audit = openAuditLog(config.auditLog, 'agent', log);
   opened.add(() => audit.close());
   let fail: (why: string) => void = () => undefined;

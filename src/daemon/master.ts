@@ -135,7 +135,7 @@ async function startIn(
   const tls = tlsOfServer(config, environment, warn, 'master');
   checkMembers(config, usesCertificates(tls), warn);
   const reloadFailures = new Map<string, boolean>();
-  const transport = await openTransport(config.transport, tls, warn);
+  const transport = await openTransport(config.transport, tls, log);
   const audit = openAuditLog(config.auditLog, 'master', log);
   opened.add(() => audit.close());
   let fail: (why: string) => void = () => undefined;

@@ -1,4 +1,5 @@
 /** The transport of masters and agents. */
+import type { LogFunction } from '../base/core.js';
 import type { TlsIdentity } from '../platform/tls/tls.js';
 import { chooseTransport, type TransportChoice } from '../platform/transport/choose-transport.js';
 import { type Transport, withTls } from '../platform/transport/transport.js';
@@ -7,9 +8,9 @@ import { type Transport, withTls } from '../platform/transport/transport.js';
 export async function openTransport(
   wanted: TransportChoice,
   tls: TlsIdentity | null,
-  warn: (text: string) => void,
+  log: LogFunction,
 ): Promise<Transport> {
   const { transport, reasons } = await chooseTransport(tls === null ? wanted : 'ws');
-  if (reasons.length > 0) warn(`uWebSockets.js not available (${reasons.join('; ')}); using ws`);
+  if (reasons.length > 0) log('info', `uWebSockets.js not available (${reasons.join('; ')}); using ws`);
   return withTls(transport, tls);
 }

@@ -14,13 +14,12 @@ export interface Kind {
   readonly missing: string | false;
 }
 
-/** The reason why the native engine or uWebSockets.js is unavailable; false if both work. In CI that is an error. */
-async function whyNoNative(): Promise<string | false> {
-  if (!availableEngines().some(({ name }) => name === 'native')) return 'the native engine is not built here';
-  return whyNoUws();
-}
-
-export const FAST: Kind = { engine: 'native', transport: 'uws', missing: await whyNoNative() };
+/** What a cluster uses by default. In CI, a missing native engine is an error. */
+export const FAST: Kind = {
+  engine: 'native',
+  transport: (await whyNoUws()) === false ? 'uws' : 'ws',
+  missing: !availableEngines().some(({ name }) => name === 'native') && 'the native engine is not built here',
+};
 export const PORTABLE: Kind = { engine: 'typescript', transport: 'ws', missing: false };
 export const KINDS: readonly Kind[] = [FAST, PORTABLE];
 

@@ -36,7 +36,7 @@ const PLANTED: readonly [path: string, text: string, reason: RegExp][] = [
   ['src/clients/ui/x.ts', "import { validate } from '../../protocol/offers.js';", /types only/],
   ['src/clients/ui/x.ts', "import type { R } from '../../resources/resources.js';", /ui may not import resources/],
   ['bench/x.ts', "import { oracle } from '../test/oracle/sorter.js';", /bench\/ may not import test/],
-  ['scripts/x.mjs', "import fc from 'fast-check';", /scripts\/ may not import fast-check/],
+  ['scripts/x.mjs', "import * as fc from 'fast-check';", /scripts\/ may not import fast-check/],
 ];
 
 for (const [path, text, reason] of PLANTED) {

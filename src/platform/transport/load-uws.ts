@@ -16,7 +16,7 @@ const COPY = `./dist/uws/uws_${process.platform}_${process.arch}_${process.versi
 
 /** A release has binaries for only a few versions of Node. The oldest that fits needs the oldest glibc. */
 const RELEASES = [
-  { nodes: [20, 22, 24], tag: 'v20.52.0', needs: '' },
+  { nodes: [22, 24], tag: 'v20.52.0', needs: '' },
   { nodes: [25], tag: 'v20.55.0', needs: ' (on Linux it needs glibc 2.38)' },
   { nodes: [26], tag: 'v20.67.0', needs: ' (on Linux it needs glibc 2.38)' },
 ];

@@ -302,7 +302,7 @@ test('[C94] commands of operators run in the container, also on a terminal', { s
   const words = ['sh', '-c', 'cat /where; read line; echo "$line"; exit 6'];
   const session = await openSession({
     agent: slaves.find(({ active }) => active)!,
-    access: { credential: null, tls: null },
+    reader: (send) => send({ tls: null }),
     parent: containerStatus!.containerId!,
     command: { shell: false, value: 'sh', arguments: words, environment: { variables: [] } },
     size: { rows: 40, columns: 90 },

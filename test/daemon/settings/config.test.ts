@@ -21,8 +21,9 @@ import {
   variableOf,
 } from '../../../src/platform/settings/setting.js';
 import { UP_SETTINGS } from '../../../src/daemon/settings/up-settings.js';
-import { agentExposure, loopbackWarning, masterExposure } from '../../../src/daemon/settings/warnings.js';
+import { loopbackWarning } from '../../../src/daemon/settings/warnings.js';
 import { hostnameOf } from '../../../src/daemon/hostname.js';
+import { openAuthority } from '../../../src/daemon/master-authority.js';
 import { externalAddress } from '../../../src/platform/transport/external-address.js';
 import { configurationPage } from './page.js';
 
@@ -211,22 +212,22 @@ test('[B2] warns about a loopback address', () => {
   assert.equal(loopbackWarning('master', '0.0.0.0'), null);
 });
 
-test('masters and agents warn if anyone who reaches them can run commands, and name the missing flags', () => {
-  const master = (flags: Record<string, unknown>): string | null =>
-    masterExposure(loadConfig(MASTER_SETTINGS, flags, {}, undefined));
-  const agent = (flags: Record<string, unknown>, isRoot: boolean): string | null =>
-    agentExposure(loadConfig(AGENT_SETTINGS, flags, {}, undefined), isRoot);
-  const authenticates = { authenticateAgents: true, authenticateFrameworks: true, authenticateHttpFrameworks: true };
-  assert.match(master({}) ?? '', /^everyone who reaches 0\.0\.0\.0:5050 can run commands .* --credentials FILE --auth/);
-  const almost = master({ ip: '::', ...authenticates, credentials: 'file' }) ?? '';
-  assert.match(almost, /\[::\]:5050 .* authentication: --authenticate-http-readwrite \(/);
-  assert.equal(master({ ...authenticates, credentials: 'file', authenticateHttpReadwrite: true }), null);
-  assert.deepEqual([master({ ip: '127.0.0.1' }), master({ insecure: true })], [null, null]);
-  const both = agent({}, true) ?? '';
-  assert.match(both, /^everyone who reaches 0\.0\.0\.0:5051 can run commands as root\. .*; tasks may run as root/);
-  assert.match(agent({ ip: '127.0.0.1' }, true) ?? '', /^tasks may run as root.*--task-users 60578-61183 \(/);
-  assert.doesNotMatch(agent({ defaultTaskUser: 'nobody' }, true) ?? '', /tasks may run/);
-  assert.deepEqual([agent({ ip: '127.0.0.1' }, false), agent({ insecure: true }, true)], [null, null]);
+test('masters with an election are closed only with certificates, and with servers that not everyone can write to', async () => {
+  const open = (flags: Record<string, unknown>) =>
+    openAuthority(loadConfig(MASTER_SETTINGS, flags, {}, undefined), null);
+  const remote = { ip: '127.0.0.1', zk: 'zk://192.0.2.1:2181/mete' };
+
+  await assert.rejects(open({ zk: 'zk://127.0.0.1:2181/mete' }), /make no authority.*mete certs.*--insecure/);
+  await assert.rejects(open(remote), /could take over the cluster.*--zk-trusted/);
+  for (const more of [
+    { zkTrusted: true },
+    { insecure: true },
+    { zk: 'zk://u:p@192.0.2.1/mete' },
+    { zk: 'etcd://localhost/mete' },
+  ]) {
+    assert.equal(await open({ ...remote, ...more }), null);
+  }
+  assert.notEqual(await open({}), null);
 });
 
 test('environment variables of executors are an object of strings', () => {

@@ -88,7 +88,7 @@ test('[F28] sorts the snapshot and omits infinite values', () => {
   const twice = snapshot({ a: 1, b: 1 }, { a: 1, c: 1 });
   assert.deepEqual(JSON.parse(twice), { a: 1, b: 1, c: 1 }, 'a name in two groups does no harm');
   fc.assert(
-    fc.property(fc.dictionary(fc.string(), fc.double()), fc.infiniteStream(fc.nat(4)), (figures, dice) => {
+    fc.property(fc.dictionary(fc.string(), fc.double()), fc.iterator(fc.nat(4)), (figures, dice) => {
       const groups = Array.from({ length: 5 }, () => Object.create(null) as Record<string, number>);
       for (const [name, value] of Object.entries(figures)) groups[dice.next().value as number]![name] = value;
       const sorted = Object.entries(figures).filter(([, value]) => Number.isFinite(value));

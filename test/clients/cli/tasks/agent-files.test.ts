@@ -23,8 +23,8 @@ async function filesAt(
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   t.after(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const reader = agentReader(credential, () => Promise.resolve({ token: null }));
-  return filesOfAgent({ hostname, port, pid: `slave(1)@127.0.0.1:${port}` } as AgentJson, null, reader);
+  const reader = agentReader({ credential, tls: null }, '127.0.0.1', () => Promise.resolve({ token: null }));
+  return filesOfAgent({ hostname, port, pid: `slave(1)@127.0.0.1:${port}` } as AgentJson, reader);
 }
 
 const isError =
@@ -42,9 +42,11 @@ test('a token of the master comes before the password, and is renewed when it ha
   let tokens = 0;
   let valid = 'Bearer 1';
   const seen: (string | undefined)[] = [];
-  const reader = agentReader(OPS, () => Promise.resolve({ token: String(++tokens) }));
+  const reader = agentReader({ credential: OPS, tls: null }, '127.0.0.1', () =>
+    Promise.resolve({ token: String(++tokens) }),
+  );
   const read = (): Promise<void> =>
-    reader((authorization) => {
+    reader(({ authorization }) => {
       seen.push(authorization);
       return authorization === valid ? Promise.resolve() : Promise.reject(new StatusError(401, ''));
     });

@@ -50,7 +50,7 @@ async function run(value: string, more: Partial<SessionOptions> = {}): Promise<R
   const pieces: Uint8Array[] = [];
   const session = await openSession({
     agent,
-    access: { credential: null, tls: null },
+    reader: (send) => send({ tls: null }),
     parent,
     command: { value: '/bin/sh', shell: false, arguments: ['sh', '-c', value], environment: { variables: [] } },
     size: null,
