@@ -88,14 +88,18 @@ test('[F28] sorts the snapshot and omits infinite values', () => {
   const twice = snapshot({ a: 1, b: 1 }, { a: 1, c: 1 });
   assert.deepEqual(JSON.parse(twice), { a: 1, b: 1, c: 1 }, 'a name in two groups does no harm');
   fc.assert(
-    fc.property(fc.dictionary(fc.string(), fc.double()), fc.iterator(fc.nat(4)), (figures, dice) => {
-      const groups = Array.from({ length: 5 }, () => Object.create(null) as Record<string, number>);
-      for (const [name, value] of Object.entries(figures)) groups[dice.next().value as number]![name] = value;
-      const sorted = Object.entries(figures).filter(([, value]) => Number.isFinite(value));
-      sorted.sort(([a], [b]) => (a < b ? -1 : 1));
-      const text = sorted.map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(',');
-      assert.equal(snapshot(...groups), `{${text}}`);
-    }),
+    fc.property(
+      fc.dictionary(fc.string(), fc.double()),
+      fc.iterator(fc.nat(4), { minLength: Infinity }),
+      (figures, dice) => {
+        const groups = Array.from({ length: 5 }, () => Object.create(null) as Record<string, number>);
+        for (const [name, value] of Object.entries(figures)) groups[dice.next().value as number]![name] = value;
+        const sorted = Object.entries(figures).filter(([, value]) => Number.isFinite(value));
+        sorted.sort(([a], [b]) => (a < b ? -1 : 1));
+        const text = sorted.map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(',');
+        assert.equal(snapshot(...groups), `{${text}}`);
+      },
+    ),
   );
 });
 
