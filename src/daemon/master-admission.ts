@@ -3,17 +3,32 @@ import { isLoopback } from '../base/host-port.js';
 import type { Link } from '../base/link.js';
 import { strangerText } from '../base/local-peer.js';
 import type { DriverTokens } from '../jobs/shell/driver-tokens.js';
+import type { MasterConfig } from '../master/core/config.js';
 import type { Membership } from '../master/shell/members/membership.js';
 import type { AccessOptions } from '../platform/http/access.js';
 import { isPublicPath } from '../platform/http/endpoints.js';
 import type { Authority } from '../platform/tls/authority.js';
+import type { TlsIdentity } from '../platform/tls/tls.js';
 import { createLinkAdmission } from '../platform/transport/link-admission.js';
 import type { ListenOptions } from '../platform/transport/transport.js';
-import type { MasterOptions } from './start-master.js';
+
+export interface AdmissionOptions {
+  /** Address to listen on. */
+  readonly host: string;
+  /** The certificates of the transport; jobs of revoked ones stop starting instances. */
+  readonly tls?: TlsIdentity | null;
+  /** The master's own authority, whose identity is `tls`; absent: nobody joins with a token. */
+  readonly authority?: Authority | undefined;
+  /** Whether other machines may connect in clear text; default: true. */
+  readonly allowsClearText?: boolean;
+  /** Authentication and authorization over HTTP; absent: everything is allowed. */
+  readonly access?: AccessOptions;
+  readonly core: Pick<MasterConfig, 'authenticateAgents' | 'authenticateFrameworks'>;
+}
 
 type Listening = Pick<ListenOptions, 'admission' | 'trustsOwner' | 'allowsClearText' | 'tls'>;
 
-export function listenerRules({ core, access = {}, authority, allowsClearText }: MasterOptions): Listening {
+export function listenerRules({ core, access = {}, authority, allowsClearText }: AdmissionOptions): Listening {
   const { isClosed = false, credentials = new Map(), failures } = access;
   const needsCredentials = core.authenticateAgents === true && core.authenticateFrameworks === true;
   return {
@@ -28,7 +43,7 @@ export function listenerRules({ core, access = {}, authority, allowsClearText }:
 
 /** Why a connection is not admitted until it presents a password or a token; null if it is. */
 export function linkRefusal(
-  { access }: MasterOptions,
+  { access }: AdmissionOptions,
   membership: Membership | null,
   { certificate, local }: Link,
 ): string | null {
@@ -37,7 +52,7 @@ export function linkRefusal(
 }
 
 export function routeAccess(
-  { access, tls }: MasterOptions,
+  { access, tls }: AdmissionOptions,
   membership: Membership | null,
   tokens: DriverTokens,
 ): AccessOptions {
@@ -50,6 +65,6 @@ export function routeAccess(
 }
 
 /** The authority that the clients in tasks must trust; null if they connect in clear text. */
-export function authorityOfTasks({ authority, host }: Pick<MasterOptions, 'authority' | 'host'>): Authority | null {
+export function authorityOfTasks({ authority, host }: Pick<AdmissionOptions, 'authority' | 'host'>): Authority | null {
   return authority === undefined || isLoopback(host) ? null : authority;
 }

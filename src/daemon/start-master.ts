@@ -14,7 +14,6 @@ import type { Link, LinkHandlers } from '../base/link.js';
 import { JobHistory } from '../jobs/shell/job-history.js';
 import { checkClosing, type Closing } from '../master/shell/members/closing.js';
 import { Membership } from '../master/shell/members/membership.js';
-import type { Authority } from '../platform/tls/authority.js';
 import { NOT_LEADING } from '../platform/transport/close-reason.js';
 import { agentCommand } from '../protocol/join.js';
 import { domainOf } from '../protocol/messages/common.js';
@@ -37,8 +36,6 @@ import type { MasterConfig } from '../master/core/config.js';
 import { MASTER_CAPABILITIES } from '../master/core/recovery.js';
 import { createMaster } from '../master/core/create-master.js';
 import type { MasterState } from '../master/core/state.js';
-import type { TlsIdentity } from '../platform/tls/tls.js';
-import type { AccessOptions } from '../platform/http/access.js';
 import type { Election } from '../platform/ha/election.js';
 import { createStandaloneElection } from '../platform/ha/standalone-election.js';
 import { ipNumber } from '../protocol/stored/master-znode.js';
@@ -47,7 +44,13 @@ import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/
 import { DEFAULT_JOB_BUDGET, type JobBudget, principalBudgetBytes, totalBudgetBytes } from '../jobs/shell/budget.js';
 import { jobFiguresOf } from '../jobs/shell/metrics.js';
 import { MetricsExporter, type ReloadFailures } from '../platform/telemetry/typed-metrics.js';
-import { authorityOfTasks, linkRefusal, listenerRules, routeAccess } from './master-admission.js';
+import {
+  type AdmissionOptions,
+  authorityOfTasks,
+  linkRefusal,
+  listenerRules,
+  routeAccess,
+} from './master-admission.js';
 import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
 import { createProbes } from './master-probes.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
@@ -73,9 +76,8 @@ import { watchForRestart } from './master-restarts.js';
 import { atMost } from '../base/wait.js';
 import type { SortersJson } from '../protocol/master-responses.js';
 
-export interface MasterOptions {
-  /** Address to listen on; port 0 picks a free port. */
-  readonly host: string;
+export interface MasterOptions extends AdmissionOptions {
+  /** 0 picks a free port. */
   readonly port: number;
   /** The advertised address, if it differs. */
   readonly advertise?: {
@@ -84,12 +86,6 @@ export interface MasterOptions {
     readonly hostname?: string | undefined;
   };
   readonly transport: Transport;
-  /** The certificates of `transport`; jobs of revoked ones stop starting instances. */
-  readonly tls?: TlsIdentity | null;
-  /** The master's own authority, whose identity is `tls`; absent: nobody joins with a token. */
-  readonly authority?: Authority | undefined;
-  /** Whether other machines may connect in clear text; default: true. */
-  readonly allowsClearText?: boolean;
   readonly reloadFailures?: ReloadFailures;
   readonly limits?: Partial<TransportLimits>;
   readonly engine: EngineFactory;
@@ -128,8 +124,6 @@ export interface MasterOptions {
     onFailure: (error: MeteError) => void,
     onWritten: (ms: number) => void,
   ) => Promise<MasterRegistrar>;
-  /** Authentication and authorization over HTTP; absent: everything is allowed. */
-  readonly access?: AccessOptions;
   /** Rate limits of the messages of frameworks. */
   readonly rateLimits?: RateLimits;
   /** Timeout for the authentication of frameworks and agents. */

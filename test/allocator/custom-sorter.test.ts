@@ -45,8 +45,8 @@ function play(options, list): string[] {
   });
 }
 
-test('DRF as a key gives the offers of the built-in sorter', () => {
-  fc.assert(
+test('DRF as a key gives the offers of the built-in sorter', async () => {
+  await fc.assert(
     fc.property(steps, fc.constantFrom('drf', 'hdrf', 'usage'), (list, roleSorter) => {
       const both = { roleSorter: roleSorter === 'drf' ? DRF : roleSorter, frameworkSorter: DRF };
       assert.deepEqual(play(both, list), play({ roleSorter }, list));
@@ -55,8 +55,8 @@ test('DRF as a key gives the offers of the built-in sorter', () => {
   );
 });
 
-test('any key gives the same offers with and without incremental sorting', () => {
-  fc.assert(
+test('any key gives the same offers with and without incremental sorting', async () => {
+  await fc.assert(
     fc.property(steps, fc.constantFrom(ASSET, GREEDY), (list, sorter) => {
       const options = { roleSorter: sorter, frameworkSorter: sorter };
       assert.deepEqual(play(options, list), play({ ...options, incremental: false }, list));

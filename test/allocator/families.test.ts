@@ -45,7 +45,7 @@ test('agents with the same ratio are one family, whatever their size', () => {
   );
 });
 
-test('machines of one model are one family, wherever their ratio lies and whatever is beside them', () => {
+test('machines of one model are one family, wherever their ratio lies and whatever is beside them', async () => {
   const models = fc.uniqueArray(fc.integer({ min: 32, max: 96 }), { minLength: 1, maxLength: 40, size: 'max' });
   const check = (gbs) => {
     const groups = gbs.map((gb) => [-9, -1, 0, 4].map((more) => [1, size(16, gb * GB + more)]));
@@ -53,7 +53,7 @@ test('machines of one model are one family, wherever their ratio lies and whatev
 
     for (const model of groups) assert.equal(new Set(model.map(([, agent]) => families.familyOf(agent))).size, 1);
   };
-  fc.assert(fc.property(models, check), RUNS);
+  await fc.assert(fc.property(models, check), RUNS);
 });
 
 test('ratios in small steps do not chain into one family', () => {
@@ -90,7 +90,7 @@ test('an agent that is a little larger, or has GPUs, is not rare and large', () 
   assert.equal(families.tierOf(withGpus), Tier.WITH_GPUS);
 });
 
-test('ratios in a family differ by at most a quarter, and the order of the agents does not matter', () => {
+test('ratios in a family differ by at most a quarter, and the order of the agents does not matter', async () => {
   const check = (groups) => {
     const families = familiesIn(...groups);
     assert.deepEqual(familiesIn(...groups.toReversed()), families);
@@ -100,10 +100,10 @@ test('ratios in a family differ by at most a quarter, and the order of the agent
       for (const [, b] of relatives) assert.ok(ratioOf(a) <= 1.25 * ratioOf(b));
     }
   };
-  fc.assert(fc.property(GROUPS, check), RUNS);
+  await fc.assert(fc.property(GROUPS, check), RUNS);
 });
 
-test('families, their order for a task and the rare agents are those of the slow twin', () => {
+test('families, their order for a task and the rare agents are those of the slow twin', async () => {
   const check = (groups, task) => {
     const families = familiesIn(...groups);
     const agents = groups.flatMap(([count, agent]) => Array(count).fill(agent));
@@ -118,5 +118,5 @@ test('families, their order for a task and the rare agents are those of the slow
       assert.equal(families.tierOf(agent) === Tier.RARE_AND_LARGE, isRareAndLarge(agent, agents));
     }
   };
-  fc.assert(fc.property(GROUPS, SIZE, check), RUNS);
+  await fc.assert(fc.property(GROUPS, SIZE, check), RUNS);
 });

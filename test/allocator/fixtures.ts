@@ -127,7 +127,7 @@ export function countByFirst(lines: readonly string[], word = 0): Record<string,
 }
 
 /** A test on each engine. */
-export function onEngines(title: string, body: (engine: EngineFactory) => void): void {
+export function onEngines(title: string, body: (engine: EngineFactory) => void | Promise<void>): void {
   for (const { name, factory } of ENGINES) test(`${title} (${name})`, () => body(factory));
 }
 

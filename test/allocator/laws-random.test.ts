@@ -162,30 +162,30 @@ function assertMetIfPossible(engine: EngineFactory, { agents, roles }: Calm): bo
 }
 
 for (const { name, factory } of ENGINES) {
-  test(`resources of every agent are conserved, and only free ones are offered (${name})`, () => {
-    checkPlays({ part: 0.5, most: 120 }, (options, list) => playUnder(factory, options, list, assertWasFree));
+  test(`resources of every agent are conserved, and only free ones are offered (${name})`, async () => {
+    await checkPlays({ part: 0.5, most: 120 }, (options, list) => playUnder(factory, options, list, assertWasFree));
   });
 
-  test(`limits are never exceeded, also by subroles (${name})`, () => {
+  test(`limits are never exceeded, also by subroles (${name})`, async () => {
     let tight = 0;
     const law = limitLaw(() => tight++);
-    const plays = checkPlays({ part: 0.5, most: 150 }, (options, list) => playUnder(factory, options, list, law));
+    const plays = await checkPlays({ part: 0.5, most: 150 }, (options, list) => playUnder(factory, options, list, law));
     assert.ok(tight > plays / 5, `limits were reached ${tight} times only`);
   });
 
-  test(`headroom is never offered (${name})`, () => {
+  test(`headroom is never offered (${name})`, async () => {
     let short = 0;
     const law = headroomLaw(() => short++);
-    const plays = checkPlays({ part: 0.5, most: 150 }, (options, list) => playUnder(factory, options, list, law));
+    const plays = await checkPlays({ part: 0.5, most: 150 }, (options, list) => playUnder(factory, options, list, law));
     assert.ok(short > plays, `headroom was short ${short} times only`);
   });
 
-  test(`guarantees are met if there is no other restriction (${name})`, () => {
+  test(`guarantees are met if there is no other restriction (${name})`, async () => {
     let scarce = 0;
     const property = fc.property(anyCalm, (calm) => {
       if (assertMetIfPossible(factory, calm)) scarce++;
     });
-    fc.assert(property, { numRuns: 500, seed: SEED });
+    await fc.assert(property, { numRuns: 500, seed: SEED });
     assert.ok(scarce > 50 && scarce < 450, `guarantees could not be met in ${scarce} of 500 clusters`);
   });
 }

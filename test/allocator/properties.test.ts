@@ -38,10 +38,10 @@ function product(engine: EngineFactory, options: PlainOptions, incremental = tru
   return new HierarchicalAllocator({ ...options, engine, incremental });
 }
 
-test('engines and oracle agree, and all situations are covered', (t) => {
+test('engines and oracle agree, and all situations are covered', async (t) => {
   const seen = new Map<Situation, number>(SITUATIONS.map((situation) => [situation, 0]));
   const witness = (situation: Situation): void => void seen.set(situation, seen.get(situation)! + 1);
-  const plays = checkPlays({ part: 1, most: 120 }, (options, list) => {
+  const plays = await checkPlays({ part: 1, most: 120 }, (options, list) => {
     const subjects: NamedSubject[] = [{ name: 'oracle', subject: new OracleAllocator({ ...options, witness }) }];
     for (const { name, factory } of ENGINES) subjects.push({ name, subject: product(factory, options) });
     playInStep(subjects, list, playOptions(options));
@@ -52,8 +52,8 @@ test('engines and oracle agree, and all situations are covered', (t) => {
 });
 
 for (const { name, factory } of ENGINES) {
-  test(`incremental and complete cycles have the same results (${name})`, () => {
-    checkPlays({ part: 0.5, most: 150 }, (options, list) => {
+  test(`incremental and complete cycles have the same results (${name})`, async () => {
+    await checkPlays({ part: 0.5, most: 150 }, (options, list) => {
       const subjects: NamedSubject[] = [
         { name: 'visiting everything', subject: product(factory, options, false) },
         { name: 'incremental', subject: product(factory, options) },
@@ -62,9 +62,9 @@ for (const { name, factory } of ENGINES) {
     });
   });
 
-  test(`a rebuilt engine has the same results as the old one (${name})`, () => {
+  test(`a rebuilt engine has the same results as the old one (${name})`, async () => {
     let replaced = 0;
-    const plays = checkPlays({ part: 0.1, most: 80 }, (options, list) => {
+    const plays = await checkPlays({ part: 0.1, most: 80 }, (options, list) => {
       const fresh = product(factory, options);
       const churned = product(factory, options);
       const subjects: NamedSubject[] = [

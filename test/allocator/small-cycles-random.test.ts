@@ -104,7 +104,7 @@ class Play {
   }
 }
 
-test('skipping agents changes no offer, and both engines skip the same', () => {
+test('skipping agents changes no offer, and both engines skip the same', async () => {
   const property = fc.property(fc.noShrink(fc.nat()), (seed) => {
     const complete = new Play(seed, { engine: ENGINES.at(-1).factory, incremental: false });
     const plays = ENGINES.map(({ factory }) => new Play(seed, { engine: factory }));
@@ -114,5 +114,5 @@ test('skipping agents changes no offer, and both engines skip the same', () => {
     }
     for (const { allocator } of [complete, ...plays]) allocator.close();
   });
-  fc.assert(property, { numRuns: RUNS });
+  await fc.assert(property, { numRuns: RUNS });
 });

@@ -48,8 +48,8 @@ function wipe(value: unknown, seen = new Set<object>()): void {
 }
 
 for (const { name, factory } of ENGINES) {
-  test(`editing a snapshot changes neither its original nor a restored allocator (${name})`, () => {
-    checkPlays({ part: 0.1, most: 100 }, (options, list) => {
+  test(`editing a snapshot changes neither its original nor a restored allocator (${name})`, async () => {
+    await checkPlays({ part: 0.1, most: 100 }, (options, list) => {
       const { allocator } = halfway(factory, options, list);
       const before = saved(allocator);
       const snapshot = allocator.snapshot();
@@ -59,8 +59,8 @@ for (const { name, factory } of ENGINES) {
     });
   });
 
-  test(`restored and forked allocators behave like the original (${name})`, () => {
-    checkPlays({ part: 0.4, most: 120 }, (options, list) => {
+  test(`restored and forked allocators behave like the original (${name})`, async () => {
+    await checkPlays({ part: 0.4, most: 120 }, (options, list) => {
       const { allocator, world, rest } = halfway(factory, options, list);
       const restored = ENGINES.map((to) => ({
         name: `restored on ${to.name}`,
@@ -76,8 +76,8 @@ for (const { name, factory } of ENGINES) {
     });
   });
 
-  test(`a fork and its original are independent (${name})`, () => {
-    checkPlays({ part: 0.2, most: 100 }, (options, list) => {
+  test(`a fork and its original are independent (${name})`, async () => {
+    await checkPlays({ part: 0.2, most: 100 }, (options, list) => {
       const { allocator, world, rest } = halfway(factory, options, list);
       const fork = allocator.fork();
       const before = [saved(allocator), stateText(allocator, { shares: true })];
@@ -111,10 +111,10 @@ function tear(snapshot: AllocatorSnapshot, decide: Decisions): string {
   }
 }
 
-test('corrupted snapshots are rejected with INVALID_SNAPSHOT, or give a working allocator', () => {
+test('corrupted snapshots are rejected with INVALID_SNAPSHOT, or give a working allocator', async () => {
   const { factory } = ENGINES[0]!;
   const counts = { refused: 0, accepted: 0 };
-  checkPlays({ part: 0.4, most: 60 }, (options, list) => {
+  await checkPlays({ part: 0.4, most: 60 }, (options, list) => {
     const { allocator } = halfway(factory, options, list);
     const decide = new Decisions(list[0]![1]);
     for (let tears = 0; tears < 10; tears++) {

@@ -143,12 +143,12 @@ function play(engine: EngineFactory, seed: number, incremental: boolean): { runs
   return { runs, work };
 }
 
-test('with quota, incremental runs have the offers of full ones, and both engines do the same work', () => {
+test('with quota, incremental runs have the offers of full ones, and both engines do the same work', async () => {
   const property = fc.property(fc.noShrink(fc.nat()), (seed) => {
     const full = play(ENGINES[0]!.factory, seed, false);
     const [first, ...others] = ENGINES.map(({ factory }) => play(factory, seed, true));
     assert.deepEqual(first!.runs, full.runs);
     for (const other of others) assert.deepEqual(other, first);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });

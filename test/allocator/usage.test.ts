@@ -132,13 +132,13 @@ scenario('a successor continues with the past use, which decays meanwhile', (mak
   assert.deepEqual([other.allocator.role('busy').usage, other.allocator.roleUsages()], [null, []]);
 });
 
-onEngines('with equal past use the order is that of DRF', (engine) => {
+onEngines('with equal past use the order is that of DRF', async (engine) => {
   const agents = fc.array(fc.record({ cpus: fc.integer({ min: 1, max: 9 }), mem: fc.integer({ min: 32, max: 900 }) }), {
     minLength: 1,
     maxLength: 25,
   });
   const past = fc.constantFrom(0, 0.25, 0.5);
-  fc.assert(
+  await fc.assert(
     fc.property(agents, past, fc.nat(99), (totals, usage, seed) => {
       const offers = (['drf', 'usage'] as const).map((roleSorter) => {
         const allocator = new HierarchicalAllocator({ engine, seed, roleSorter });

@@ -70,12 +70,12 @@ const entityOf = (value: fc.Arbitrary<string>): fc.Arbitrary<Entity> => {
 };
 const rule = fc.record({ principals: entityOf(name), objects: entityOf(object) });
 
-test('[B91] the first matching rule decides, otherwise `permissive`, as in Mesos', () => {
+test('[B91] the first matching rule decides, otherwise `permissive`, as in Mesos', async () => {
   const action = fc.constantFrom<Action>('RUN_TASK', 'REGISTER_FRAMEWORK', 'RESERVE_RESOURCES', 'UNRESERVE_RESOURCES');
   const asked = fc.option(name, { nil: undefined });
   const about = fc.option(fc.constantFrom(...NAMES), { nil: undefined });
   const rulesOf = fc.array(rule, { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(action, rulesOf, fc.boolean(), asked, about, (of, rules, permissive, who, what) => {
       const authorizer = createAuthorizer(readAcls(aclsOf(of, rules, permissive)));
       const expected = oracle(rules, permissive, ACTIONS[of].kind === 'role', who, what);

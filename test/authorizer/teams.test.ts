@@ -121,7 +121,7 @@ test('mistakes are rejected with their place', () => {
   for (const [json, message] of cases) assert.throws(() => readAcls(json), message);
 });
 
-test('agents get lists that decide as the teams do, and printed ACLs read back the same', () => {
+test('agents get lists that decide as the teams do, and printed ACLs read back the same', async () => {
   const people = ['a', 'b', 'c'];
   const objects = ['x', 'x/y', 'x/%', '*', 'mete-task'];
   const entity = (names: string[]) =>
@@ -138,7 +138,7 @@ test('agents get lists that decide as the teams do, and printed ACLs read back t
     run_tasks: rules('users'),
   };
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record(parts, { requiredKeys: ['teams'] }), fc.constantFrom(...objects), (json, object) => {
       const state = masterWith(json);
       const { acls, approves } = state.authorizer!;

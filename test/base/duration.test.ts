@@ -27,15 +27,15 @@ test('rejects durations without a unit, or with an ambiguous one', () => {
   for (const text of texts) assert.equal(parseDuration(text), null, text);
 });
 
-test('printed durations parse to the same value; long invalid text is rejected quickly', () => {
-  fc.assert(
+test('printed durations parse to the same value; long invalid text is rejected quickly', async () => {
+  await fc.assert(
     fc.property(fc.nat(2 ** 40), (ms) => {
       assert.equal(parseDuration(printDuration(ms)), ms);
     }),
     { seed: 1 },
   );
   const part = fc.tuple(fc.nat(1000), fc.constantFrom(...DURATION_UNITS.filter(([, ms]) => ms >= 1)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 4 }), (parts) => {
       const text = parts.map(([amount, [unit]]) => `${amount}${unit}`).join(' ');
       assert.equal(

@@ -20,11 +20,11 @@ test('any bytes become text and the same bytes again', () => {
   }
 });
 
-test('a quoted name is valid Unicode, and gives the same name back', () => {
+test('a quoted name is valid Unicode, and gives the same name back', async () => {
   const piece = fc.constantFrom('\udce9', '\udcc3', '\udca9', '\ufffd', '%E9', '%2F', '%', 'é', '\u{1f480}');
   const isRestored = fc.property(fc.array(piece), (pieces) => {
     const name = nameOf(pathOf(pieces.join('')));
     assert.equal(unquoteName(Buffer.from(quoteName(name)).toString()), name);
   });
-  fc.assert(isRestored, { numRuns: 1000 });
+  await fc.assert(isRestored, { numRuns: 1000 });
 });

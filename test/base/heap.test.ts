@@ -6,8 +6,8 @@ import { Heap } from '../../src/base/heap.js';
 
 const numbers = fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 60 });
 
-test('items come out in order, also after a reset', () => {
-  fc.assert(
+test('items come out in order, also after a reset', async () => {
+  await fc.assert(
     fc.property(numbers, numbers, (kept, pushed) => {
       const heap = new Heap<number>((a, b) => a < b);
       heap.push(7);
@@ -30,8 +30,8 @@ test('items come out in order, also after a reset', () => {
   );
 });
 
-test('pushes between pops keep the order', () => {
-  fc.assert(
+test('pushes between pops keep the order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.integer({ min: 0, max: 50 })), { maxLength: 100 }), (steps) => {
       const heap = new Heap<number>((a, b) => a < b);
       const model: number[] = [];

@@ -17,10 +17,10 @@ function countOf(value) {
 
 const nested = (levels: number, text = ''): string => `${'['.repeat(levels)}${text}${']'.repeat(levels)}`;
 
-test('finds the exact depth and count, whatever the strings contain', () => {
+test('finds the exact depth and count, whatever the strings contain', async () => {
   const marks = fc.string({ unit: fc.constantFrom(...'"\\[]{},é'), maxLength: 150, size: 'max' });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.jsonValue(), marks)), fc.nat(2), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
 
@@ -38,11 +38,11 @@ function keyPathsOf(value): string[] {
   return [...own, ...Object.values(value).flatMap(keyPathsOf)];
 }
 
-test('a key counts once for all objects in which the same keys precede it', () => {
+test('a key counts once for all objects in which the same keys precede it', async () => {
   const marks = fc.string({ unit: fc.constantFrom(...'"\\{}:a'), maxLength: 2 });
   const objects = fc.array(fc.object({ key: marks, values: [marks], maxDepth: 2 }));
 
-  fc.assert(
+  await fc.assert(
     fc.property(objects, fc.nat(2), (some, indent) => {
       const value = { some, again: some };
       const text = JSON.stringify(value, null, indent);

@@ -43,16 +43,16 @@ test('rejects other encodings and binary data, with the file and the fix', () =>
 const letterOf = (code: number): string => String.fromCodePoint(code);
 const joinAll = (letters: readonly string[]): string => letters.join('');
 
-test('round trip of any text; any bytes are decoded or rejected', () => {
+test('round trip of any text; any bytes are decoded or rejected', async () => {
   const letters = fc.oneof(fc.constantFrom(...'\n ,;:"aZ09'), fc.integer({ min: 0x20, max: 0xd7ff }).map(letterOf));
   const text = fc.array(fc.oneof(letters, fc.integer({ min: 0x1_0000, max: 0x10_ffff }).map(letterOf))).map(joinAll);
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.integer({ min: 1, max: 9 }), (any, piece) => {
       assert.equal(decodeInPieces(Buffer.from(any), piece), any);
     }),
     { seed: 13 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       try {
         assert.equal(typeof decode(bytes), 'string');

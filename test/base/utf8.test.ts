@@ -12,8 +12,8 @@ const anyUnits = fc
   .array(fc.constantFrom(0x61, 0xd7ff, 0xd800, 0xdbff, 0xdc00, 0xdfff, 0xe000, 0xffff), { maxLength: 6 })
   .map((units) => String.fromCharCode(...units));
 
-test('strings compare as their UTF-8 bytes do', () => {
-  fc.assert(
+test('strings compare as their UTF-8 bytes do', async () => {
+  await fc.assert(
     fc.property(wellFormed, wellFormed, (a, b) => {
       assert.equal(Math.sign(compareUtf8(a, b)), Buffer.compare(Buffer.from(a), Buffer.from(b)));
     }),
@@ -32,7 +32,7 @@ test('a lone surrogate comes before a pair that begins with the same unit', () =
   assert.ok(compareUtf8('\ud800\udbff\udfff', '\ud800\udc00') < 0);
 });
 
-test('the order is total, also over strings with lone surrogates', () => {
+test('the order is total, also over strings with lone surrogates', async () => {
   const codePoints = (text: string): number[] => Array.from(text, (char) => char.codePointAt(0) ?? 0);
   const slow = (a: string, b: string): number => {
     const left = codePoints(a);
@@ -41,6 +41,6 @@ test('the order is total, also over strings with lone surrogates', () => {
     if (at < 0) return Math.sign(left.length - right.length);
     return at >= right.length ? 1 : Math.sign((left[at] ?? 0) - (right[at] ?? 0));
   };
-  fc.assert(fc.property(anyUnits, anyUnits, (a, b) => assert.equal(Math.sign(compareUtf8(a, b)), slow(a, b))));
-  fc.assert(fc.property(anyUnits, (a) => assert.equal(compareUtf8(a, `${a}`), 0)));
+  await fc.assert(fc.property(anyUnits, anyUnits, (a, b) => assert.equal(Math.sign(compareUtf8(a, b)), slow(a, b))));
+  await fc.assert(fc.property(anyUnits, (a) => assert.equal(compareUtf8(a, `${a}`), 0)));
 });

@@ -29,14 +29,14 @@ test('the cache is in XDG_CACHE_HOME or HOME, and can be turned off', POSIX, () 
   assert.equal(cacheDirectory({}), null);
 });
 
-test('a cache is private to its user; a changed or truncated file is ignored', POSIX, (t) => {
+test('a cache is private to its user; a changed or truncated file is ignored', POSIX, async (t) => {
   const directory = join(temporaryFolder(t), '.cache/mete');
   const path = join(directory, 'run.v8');
   writeCache(directory, 'run', () => DATA);
   assert.deepEqual(readCache(directory, 'run'), DATA);
   assert.deepEqual([statSync(directory).mode & 0o777, statSync(path).mode & 0o777], [0o700, 0o600]);
   const whole = readFileSync(path);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(whole.length - 1), fc.nat(7), (at, bit) => {
       writeFileSync(
         path,

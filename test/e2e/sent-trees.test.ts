@@ -99,7 +99,7 @@ const PLACES = [
   ['data', 'ABSOLUTE', 'tree'],
 ] as const;
 
-for (const [i, entries] of fc.sample(trees, PLACES.length).entries()) {
+for (const [i, entries] of (await fc.sample(trees, { numRuns: PLACES.length })).entries()) {
   const [below, given, arrived] = PLACES[i]!;
 
   test(`a random tree arrives through every entry point, and comes back: ${given} in ${below}`, async () => {

@@ -19,7 +19,7 @@ const STATEMENTS: readonly (readonly [code: string, ...requests: string[]])[] = 
 ];
 
 test('loads are found in code only, whatever surrounds them', async () => {
-  const property = fc.asyncProperty(fc.array(fc.constantFrom(...STATEMENTS)), async (statements) => {
+  const property = fc.property(fc.array(fc.constantFrom(...STATEMENTS)), async (statements) => {
     const text = statements.map(([code]) => code).join('\n');
     const loads = await loadsIn('a.js', text, 'all');
 

@@ -6,8 +6,10 @@ import { createHash } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import type { Link } from '../../src/base/link.js';
+import { createHttpClient, type FetchOptions } from '../../src/platform/http/client.js';
 import { pack, unpack } from '../../src/protocol/codec/pack.js';
 import { sendable } from '../../src/protocol/codec/sendable.js';
 import type { AnyModule } from '../../src/modules/definition.js';
@@ -47,10 +49,10 @@ export interface ClusterOptions {
   readonly transport?: 'ws' | 'uws';
 }
 
-async function fetched(url: string, range?: string): Promise<Buffer> {
-  const answer = await fetch(url, range === undefined ? {} : { headers: { range } });
-  if (!answer.ok) throw new Error(`${url}: ${answer.status}`);
-  return Buffer.from(await answer.arrayBuffer());
+const client = createHttpClient();
+
+async function fetched(url: string, options?: FetchOptions): Promise<Buffer> {
+  return buffer((await client.get(url, options)).chunks);
 }
 
 async function loadJob(task: ModuleTask, directory: string): Promise<AnyModule> {
@@ -81,17 +83,19 @@ async function runTask(task: ModuleTask, job: AnyModule, corrupt: boolean): Prom
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   const body = Buffer.from(bytes);
   if (corrupt) body[100]! ^= 1;
-  const put = await fetch(task.resultUrl, { method: 'PUT', body });
-  if (!put.ok) throw new Error(`PUT: ${put.status}`);
+  await client.put(task.resultUrl, body);
   return pack({ type: 'stored', sha256, bytes: bytes.length, runMs: 1 });
 }
 
 async function wholeInput(input: TaskInput): Promise<Buffer> {
   if (input.bytes === 0) return Buffer.alloc(0);
   const middle = input.bytes >> 1;
-  const parts = [`bytes=0-${middle}`, `bytes=${middle + 1}-${input.bytes + 100}`];
+  const parts = [
+    { from: 0, to: middle + 1 },
+    { from: middle + 1, to: input.bytes + 100 },
+  ];
   if (middle + 1 >= input.bytes) parts.pop();
-  return Buffer.concat(await Promise.all(parts.map((range) => fetched(input.url, range))));
+  return Buffer.concat(await Promise.all(parts.map((range) => fetched(input.url, { range }))));
 }
 
 export async function startInProcessCluster(options: ClusterOptions = {}): Promise<InProcessCluster> {

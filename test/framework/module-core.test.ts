@@ -258,7 +258,7 @@ test('a module without a master fails as unavailable after the timeout', () => {
   assert.ok(end.type === 'failed' && end.unavailable);
 });
 
-test('with random faults each unit is merged once and the module ends', () => {
+test('with random faults each unit is merged once and the module ends', async () => {
   const share = fc.constantFrom(0, 0, 0.02, 0.1);
   const faults: fc.Arbitrary<Faults> = fc.record({
     taskFails: fc.constantFrom(0, 0.02, 0.05),
@@ -278,7 +278,7 @@ test('with random faults each unit is merged once and the module ends', () => {
     units: fc.integer({ min: 1, max: 3_000_000 }),
     guess: fc.constantFrom(undefined, 1e4, 1e6, 1e8),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(setting, ({ faults: given, seed, agents: some, units, guess }) => {
       const fakes = some.map((one, i) => ({ id: `a${i}`, speed: 1000, ...one }));
       const work = { units, unit: 'bytes', ...(guess === undefined ? {} : { unitsPerSecond: guess }) };

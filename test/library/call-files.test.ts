@@ -116,7 +116,7 @@ async function playEdits(t: TestContext) {
   t.mock.method(Date, 'now', () => now() + 60_000);
   const steps = fc.array(fc.tuple(fc.constantFrom(...EDITS), fc.constantFrom(1, 2, 4, 4)), { minLength: 8 });
 
-  for (const play of fc.sample(steps, 5)) {
+  for (const play of await fc.sample(steps, { numRuns: 5 })) {
     const cwd = temporaryFolder(t);
     execSync('mkdir -p top/in/deep; touch far hard; cd top/in/deep; ln ../../../hard b; ln -s ../../../far c', { cwd });
     const paths = [join(cwd, 'top/in')];

@@ -164,7 +164,7 @@ test('random jobs never use more than there is, and all of them run', async () =
   const job = fc.record({ tenant: names, cpus: fc.integer({ min: 1, max: 4 }), ends: fc.nat(2) });
   const options: FairGateOptions = { tenants: { a: { weight: 3, limit: { cpus: 4 } }, b: { guarantee: { cpus: 1 } } } };
   await fc.assert(
-    fc.asyncProperty(fc.array(job, { maxLength: 60 }), async (jobs) => {
+    fc.property(fc.array(job, { maxLength: 60 }), async (jobs) => {
       const ground = new Ground({ cpus: 5 }, options);
       const all: Promise<void>[] = [];
       const check = (): void => {

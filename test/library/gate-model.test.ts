@@ -50,7 +50,7 @@ class Model {
 
 test('a job starts once, in order, if and only if it fits; every job settles and nothing is left', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(STEP, { maxLength: 80, size: 'max' }), async (steps) => {
+    fc.property(fc.array(STEP, { maxLength: 80, size: 'max' }), async (steps) => {
       const [gate, model] = [new FairGate({ cpus: CPUS }), new Model()];
       const stops = Array.from({ length: 4 }, () => new AbortController());
       const wrong: string[] = [];
@@ -99,7 +99,7 @@ test('in a gate for one job, starts follow the weights, whatever the tenants did
   const one = fc.record({ weight: fc.integer({ min: 1, max: 5 }), earlier: fc.nat(50) });
   const tenants = fc.array(one, { minLength: 2 });
   await fc.assert(
-    fc.asyncProperty(tenants, async (given) => {
+    fc.property(tenants, async (given) => {
       const gate = new FairGate(ONE);
       for (const [name, { weight, earlier }] of given.entries()) {
         gate.configure(`${name}`, { weight });

@@ -195,7 +195,7 @@ test('every call settles with its own result, whatever agents are lost and calls
   const call = fc.record({ cpus: fc.constantFrom(0.5, 1, 2), role: fc.constantFrom('a', 'b'), abortMs: fc.nat(9000) });
   const losses = fc.array(fc.record({ agent: fc.nat(1), ms: fc.nat(8000) }), { maxLength: 1 });
   await fc.assert(
-    fc.asyncProperty(fc.array(call, { maxLength: 30, size: 'max' }), losses, async (calls, lost) => {
+    fc.property(fc.array(call, { maxLength: 30, size: 'max' }), losses, async (calls, lost) => {
       const cluster = await testCluster({ agents: 2, resources: 'cpus:2;mem:400' });
       const client = await cluster.connect({ onLog: () => undefined });
       for (const { agent, ms } of lost) cluster.loseAgent(agent, { after: ms });

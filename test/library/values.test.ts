@@ -20,8 +20,8 @@ const ANYTHING = fc.anything({
   key: fc.oneof(fc.string(), fc.constantFrom('__proto__', 'toJSON', 'constructor', 'then')),
 });
 
-test('values arrive as structuredClone copies them, also beside an error and as its fields', () => {
-  fc.assert(
+test('values arrive as structuredClone copies them, also beside an error and as its fields', async () => {
+  await fc.assert(
     fc.property(ANYTHING, fc.date({ noInvalidDate: true }), (value, date) => {
       const expected = structuredClone({ value, date });
       assert.deepEqual(sent({ value, date }), expected);
@@ -66,10 +66,10 @@ test('what cannot be sent is refused with its path', () => {
   assert.throws(() => sent(deep), { code: 'INVALID_ARGUMENT' });
 });
 
-test('frames arrive whole and in order, however the bytes are split', () => {
+test('frames arrive whole and in order, however the bytes are split', async () => {
   const frame = fc.tuple(fc.nat(12), fc.nat(), fc.oneof(fc.nat(30), fc.integer({ min: 65_530, max: 65_540 })));
   const cuts = fc.array(fc.oneof(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 1e5 })), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame), cuts, (given, sizes) => {
       const frames = given.map(([type, number, size]) => [type, number, Buffer.alloc(size, `${number},`)] as const);
       const parts: Uint8Array[] = [];
@@ -83,7 +83,8 @@ test('frames arrive whole and in order, however the bytes are split', () => {
   );
 });
 
-test('a number, a text or nothing arrives as it is', () => {
+test('a number, a text or nothing arrives as it is', async () => {
   const odd = [undefined, null, -0, NaN, '', '\ud800', '\ufeffa', 'a'.repeat(256), 'é'.repeat(257)];
-  for (const value of [...odd, ...fc.sample(fc.oneof(fc.double(), fc.string()), 200)]) assert.equal(sent(value), value);
+  for (const value of [...odd, ...(await fc.sample(fc.oneof(fc.double(), fc.string()), { numRuns: 200 }))])
+    assert.equal(sent(value), value);
 });

@@ -96,9 +96,9 @@ for (const [name, first, config] of [
   [' for a subscriber of operator events', [{ kind: 'watch' }], {}],
   [' with preemption', [], { preemption: PREEMPTION_DEFAULTS }],
 ] as const) {
-  test(`columns have the same effect as their rows${name}`, () => {
+  test(`columns have the same effect as their rows${name}`, async () => {
     let withColumns = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 10 }), (all) => {
         const [columns, rows] = [true, false].map((usesColumns) => play([...first, ...all], usesColumns, config));
         assert.deepEqual(columns.seen, rows.seen);

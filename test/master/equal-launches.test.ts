@@ -76,9 +76,9 @@ function play(all: Runs, isShared: boolean, isWatched: boolean): { seen: unknown
   return { seen, withColumns: sent.filter((message) => 'more' in message).length };
 }
 
-test('equal tasks are launched like single ones', () => {
+test('equal tasks are launched like single ones', async () => {
   let withColumns = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(runs, fc.boolean(), (all, isWatched) => {
       const [shared, copied] = [play(all, true, isWatched), play(all, false, isWatched)];
       assert.deepEqual(shared.seen, copied.seen);

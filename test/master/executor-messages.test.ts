@@ -158,23 +158,23 @@ function messagesBeforeEnd({ received }: Cluster): (number | string)[] {
   return received.slice(0, end);
 }
 
-test('[C47] through resets, absent frameworks and planned restarts, each message arrives once, before the end', () => {
+test('[C47] through resets, absent frameworks and planned restarts, each message arrives once, before the end', async () => {
   const check = (steps: readonly [Step[], Step[]]) => {
     const cluster = play(steps);
     assert.deepEqual(messagesBeforeEnd(cluster), [...Array(cluster.sent).keys()]);
     assert.ok([...cluster.agent.state.frameworks.values()].every(({ keptMessages }) => keptMessages.bytes === 0));
   };
-  fc.assert(fc.property(plays('restart'), check), { numRuns: 150 });
+  await fc.assert(fc.property(plays('restart'), check), { numRuns: 150 });
 });
 
-test('through crashes of masters, no message arrives twice or out of order, and each missing one is counted', () => {
+test('through crashes of masters, no message arrives twice or out of order, and each missing one is counted', async () => {
   const check = (steps: readonly [Step[], Step[]]) => {
     const cluster = play(steps);
     const messages = messagesBeforeEnd(cluster) as number[];
     assert.ok(messages.every((number, i) => i === 0 || number > messages[i - 1]!));
     assert.ok(cluster.sent - messages.length <= cluster.agent.state.counters.invalidFrameworkMessages);
   };
-  fc.assert(fc.property(plays('restart', 'crash'), check), { numRuns: 150 });
+  await fc.assert(fc.property(plays('restart', 'crash'), check), { numRuns: 150 });
 });
 
 test('messages that are sent while there is no master survive its crash', () => {

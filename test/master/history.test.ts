@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { History } from '../../src/master/core/history.js';
 import fc from '../property.js';
 
-test('a history has its latest items, without the removed ones', () => {
+test('a history has its latest items, without the removed ones', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'add', 'remove'), fc.nat(20).map(String));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(5), fc.array(step, { maxLength: 80, size: 'max' }), (capacity, steps) => {
       const history = new History<{ id: string }>(capacity);
       let ids: string[] = [];

@@ -19,8 +19,8 @@ const anySteps = fc.array(fc.tuple(fc.constantFrom('add', 'skip', 'delete', 'rea
   size: 'max',
 });
 
-test('both tables list their offers oldest first, find them, and sum them', () => {
-  fc.assert(
+test('both tables list their offers oldest first, find them, and sum them', async () => {
+  await fc.assert(
     fc.property(anySteps, (steps) => {
       const numbered = new NumberedOffers('M');
       const own = new FrameworkOffers();

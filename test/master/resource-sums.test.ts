@@ -16,9 +16,9 @@ const lot = fc.oneof(
   fc.subarray(['a', 'b', 'a,b'], { minLength: 1 }).map((items) => set('licenses', items)),
 );
 
-test('a running sum equals the sum of what was added and not removed', () => {
+test('a running sum equals the sum of what was added and not removed', async () => {
   const step = fc.oneof({ arbitrary: fc.array(lot), weight: 2 }, fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const sum = new RunningSum();
       const present: Resources[] = [];

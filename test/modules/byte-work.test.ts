@@ -9,9 +9,9 @@ import { contextOver, inputFiles } from './in-memory.js';
 const namesOf = (input: number, from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, k) => `${input}:${from + k}`);
 
-test('pieces cover every byte of every file once, in order, wherever they are split', () => {
+test('pieces cover every byte of every file once, in order, wherever they are split', async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.array(fc.nat(160), { maxLength: 6 }), (bytes, cuts) => {
       const work = byteWork(inputFiles(bytes.map((length) => new Uint8Array(length))));
       const ends = [0, ...cuts.filter((cut) => cut < work.units).sort((a, b) => a - b), work.units];

@@ -25,11 +25,11 @@ function naive(text: string): string[] {
   return lines;
 }
 
-test('each line is read once, in order, for any split points and chunk sizes', () => {
+test('each line is read once, in order, for any split points and chunk sizes', async () => {
   const part = fc.constantFrom('a', 'bc', '\n', '\n', '\r\n', 'ä');
   const text = fc.array(part, { maxLength: 40 }).map((parts) => parts.join(''));
   const places = fc.array(fc.nat(80), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, places, fc.integer({ min: 1, max: 9 }), (whole, cuts, chunkBytes) => {
       const bytes = Buffer.from(whole);
       const ends = [0, ...cuts.filter((cut) => cut < bytes.length).sort((a, b) => a - b), bytes.length];
@@ -44,12 +44,12 @@ test('each line is read once, in order, for any split points and chunk sizes', (
   );
 });
 
-test('files in UTF-16 have the same lines, for any split points and chunk sizes', () => {
+test('files in UTF-16 have the same lines, for any split points and chunk sizes', async () => {
   // The bytes of \u0a0a and \u010a contain those of line ends.
   const part = fc.constantFrom('a', 'bc', '\n', '\n', '\r\n', '\u0a0a', '\u010a', '\ud83d\ude00');
   const text = fc.array(part, { minLength: 1, maxLength: 40 }).map((parts) => parts.join(''));
   const places = fc.array(fc.nat(160), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, places, fc.integer({ min: 1, max: 9 }), fc.boolean(), (whole, cuts, chunkBytes, isBig) => {
       const little = Buffer.from(`\ufeff${whole}`, 'utf16le');
       const [encoding, bytes] = isBig ? (['utf-16be', little.swap16()] as const) : (['utf-16le', little] as const);

@@ -7,9 +7,9 @@ import { runInMemory } from './in-memory.js';
 
 const OPTIONS = { tasks: 20, points: 20_000, seed: 1 };
 
-test('the same seed gives the same points, however they are split', () => {
+test('the same seed gives the same points, however they are split', async () => {
   const whole = countInside(7, 0, 100_000);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(100_000), { maxLength: 8 }), (cuts) => {
       const ends = [0, ...cuts.sort((a, b) => a - b), 100_000];
       const parts = ends.slice(1).map((end, i) => countInside(7, ends[i]!, end));

@@ -66,8 +66,8 @@ const text = fc
   .map((bytes) => Uint8Array.from(bytes));
 const cut = fc.array(fc.nat(700), { maxLength: 12 }).map((cuts) => [...new Set(cuts)].sort((a, b) => a - b));
 
-test('word count equals a naive counter for any bytes, splits, chunks and merge order', () => {
-  fc.assert(
+test('word count equals a naive counter for any bytes, splits, chunks and merge order', async () => {
+  await fc.assert(
     fc.property(fc.array(text, { maxLength: 4 }), cut, fc.integer({ min: 1, max: 200 }), (texts, cuts, chunkBytes) => {
       const backwards = (parts: unknown[]): unknown[] => [...parts].reverse();
       assert.equal(counted(texts, cuts, chunkBytes, {}, backwards), naive(texts));
@@ -121,10 +121,10 @@ test('ignoreCase: ASCII like tr, UTF-8 by Unicode, other bytes unchanged', () =>
   assert.equal(counted([broken], [], 100, { ignoreCase: true }), 'a\u00ffb\t2\n');
 });
 
-test('top N gives the first N lines, ties ordered by bytes', () => {
+test('top N gives the first N lines, ties ordered by bytes', async () => {
   const words = Buffer.from('b b a a c c d e f f f');
   assert.equal(counted([words], [], 100, { top: 3 }), 'f\t3\na\t2\nb\t2\n');
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.integer({ min: 1, max: 30 }), (bytes, top) => {
       const first = naive([bytes]).split('\n').slice(0, top).join('\n');
       assert.equal(counted([bytes], [], 100, { top }).trimEnd(), first.trimEnd());

@@ -63,8 +63,8 @@ test('the schema of offers shares the fields of the agent', () => {
   );
 });
 
-test('JSON and protobuf have the same bytes with caches as without', () => {
-  fc.assert(
+test('JSON and protobuf have the same bytes with caches as without', async () => {
+  await fc.assert(
     fc.property(anyEvents, (events) => {
       for (const { plain, cached } of [...events, ...events]) {
         assert.equal(printEventV1(cached), printEventV1(plain));
@@ -74,8 +74,8 @@ test('JSON and protobuf have the same bytes with caches as without', () => {
   );
 });
 
-test('strict frameworks can share the caches of others, because no shared field has an extension', () => {
-  fc.assert(
+test('strict frameworks can share the caches of others, because no shared field has an extension', async () => {
+  await fc.assert(
     fc.property(anyOffers, (offers) => {
       const strict = strictSchedulerEvent({ type: 'OFFERS', offers }).offers;
       for (const { name } of SHARED) offers.forEach((one, at) => assert.equal(strict[at][name], one[name]));
@@ -83,7 +83,7 @@ test('strict frameworks can share the caches of others, because no shared field 
   );
 });
 
-test('peers of all versions decode the same messages, whatever else the frame has', () => {
+test('peers of all versions decode the same messages, whatever else the frame has', async () => {
   const anyFrames = fc.array(
     fc.tuple(fc.array(anyMessage, { maxLength: 2 }), fc.integer({ min: 1, max: PROTOCOL_VERSION })),
     {
@@ -92,7 +92,7 @@ test('peers of all versions decode the same messages, whatever else the frame ha
     },
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(anyEvents, anyFrames, (events, frames) => {
       for (const [others, version] of frames) {
         const plain = events.flatMap((event) => [...others, event.plain]);

@@ -29,17 +29,17 @@ function decodeOrRefuse(bytes: Uint8Array): Message[] | null {
 }
 
 for (const type of TYPES) {
-  test(`round trip of ${type}`, () => {
+  test(`round trip of ${type}`, async () => {
     const frames = fc.array(messagesOf(type), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(frames, (messages) => assert.deepEqual(decodeFrame(encodeFrame(messages)), messages)),
       { numRuns: seedCount(15) },
     );
   });
 }
 
-test('a frame with many types of messages, and more kinds of objects than record ids', () => {
-  fc.assert(
+test('a frame with many types of messages, and more kinds of objects than record ids', async () => {
+  await fc.assert(
     fc.property(fc.array(anyMessage, { minLength: 30, maxLength: 60 }), (messages) =>
       assert.deepEqual(decodeFrame(encodeFrame(messages)), messages),
     ),
@@ -78,9 +78,9 @@ test('an invalid value is rejected with its field, and the next frame is correct
   refuses('UNKNOWN_MESSAGE', () => encodeFrame([{ type: 'FLY' } as unknown as Message]));
 });
 
-test('encoding further frames does not change earlier ones', () => {
+test('encoding further frames does not change earlier ones', async () => {
   const sizes = fc.array(fc.constantFrom(1, 100, 3000, 60_000, 200_000), { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (lengths) => {
       const bytes = lengths.map((length, i) => new Uint8Array(length).fill(i));
       const messages = bytes.map((data): Message => ({ type: 'EXECUTOR_SEND', data }));
@@ -91,8 +91,8 @@ test('encoding further frames does not change earlier ones', () => {
   );
 });
 
-test('msgpackr decodes our frames', () => {
-  fc.assert(
+test('msgpackr decodes our frames', async () => {
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const { type, ...body } = message;
       const reader = new Packr({ useRecords: true, mapsAsObjects: true });
@@ -115,8 +115,8 @@ test('decoded bytes are copies', () => {
   assert.equal(message.data.buffer.byteLength, 3);
 });
 
-test('rejects a truncated frame', () => {
-  fc.assert(
+test('rejects a truncated frame', async () => {
+  await fc.assert(
     fc.property(fc.array(anyMessage, { minLength: 1, maxLength: 2 }), (messages) => {
       const bytes = encodeFrame(messages);
       for (let length = 0; length < bytes.length; length++) {
@@ -127,16 +127,16 @@ test('rejects a truncated frame', () => {
   );
 });
 
-test('rejects random bytes', () => {
-  fc.assert(
+test('rejects random bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeOrRefuse(bytes)),
     { numRuns: seedCount(2000) },
   );
 });
 
-test('a frame with changed bytes is rejected or has valid messages', () => {
+test('a frame with changed bytes is rejected or has valid messages', async () => {
   const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }));
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, fc.array(change, { minLength: 1, maxLength: 4 }), (message, changes) => {
       const bytes = encodeFrame([message]).slice();
       for (const [at, value] of changes) bytes[at % bytes.length] = value;
@@ -188,13 +188,15 @@ test('rejects a frame with too many definitions before decoding it; the same byt
   assert.deepEqual(decodeFrame(encodeFrame([{ type: 'EXECUTOR_SEND', data }])), [{ type: 'EXECUTOR_SEND', data }]);
 });
 
-test('counts values like the decoder', () => {
+test('counts values like the decoder', async () => {
   const count = (value: unknown): number => {
     if (Array.isArray(value)) return value.reduce<number>((sum, item) => sum + count(item), 1);
     if (typeof value !== 'object' || value === null) return 1;
     return Object.values(value).reduce<number>((sum, item) => sum + 1 + count(item), 1);
   };
-  fc.assert(fc.property(fc.jsonValue(), (value) => assert.equal(countFrame(maps.pack(value)).values, count(value))));
+  await fc.assert(
+    fc.property(fc.jsonValue(), (value) => assert.equal(countFrame(maps.pack(value)).values, count(value))),
+  );
   const extension = [0xd7, 1, ...new Uint8Array(8), 0xc7, 2, 1, 9, 9, 0xca, 0, 0, 0, 0, 0xcb, ...new Uint8Array(8)];
   assert.deepEqual(countFrame(new Uint8Array(extension)), { values: 4, definitions: 0, keys: 0 });
 });
@@ -242,8 +244,8 @@ test('a body cannot change its type or a prototype', () => {
   assert.equal(({} as { polluted?: boolean }).polluted, undefined);
 });
 
-test('accepts other encodings: names in another order, maps', () => {
-  fc.assert(
+test('accepts other encodings: names in another order, maps', async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.boolean(), (message, asMap) => {
       const { type, ...body } = message;
       const turned = Object.fromEntries(Object.entries(body).reverse());
@@ -270,9 +272,9 @@ test('a frame that ends within the length of a list is rejected', () => {
   }
 });
 
-test('a frame with one changed byte decodes like in msgpackr, or is rejected', () => {
+test('a frame with one changed byte decodes like in msgpackr, or is rejected', async () => {
   const place = fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyMessage, { minLength: 1, maxLength: 3 }), place, fc.nat(255), (messages, where, byte) => {
       const bytes = encodeFrame(messages).slice();
       bytes[Math.floor(where * bytes.length)] = byte;
@@ -288,7 +290,7 @@ test('a frame with one changed byte decodes like in msgpackr, or is rejected', (
   );
 });
 
-test('lists of offer ids arrive unchanged, whatever their lengths and characters', () => {
+test('lists of offer ids arrive unchanged, whatever their lengths and characters', async () => {
   const usual = fc.nat().map((serial) => `0b8f6c1e-52f7-4a3e-9d41-7c2f5e8a9b10-O${serial}`);
   const other = fc.oneof(
     fc.string({ minLength: 30, maxLength: 70, unit: 'binary-ascii' }),
@@ -297,7 +299,7 @@ test('lists of offer ids arrive unchanged, whatever their lengths and characters
   );
   const lists = fc.tuple(fc.constantFrom(0, 3, 4, 20, 2000), usual, fc.array(other, { maxLength: 2 }));
 
-  fc.assert(
+  await fc.assert(
     fc.property(lists, ([length, id, others]) => {
       const offerIds = [...Array.from({ length }, (_, n) => `${id}${n}`), ...others] as never[];
       const messages = [{ type: 'DECLINE', offerIds, filters: { refuseSeconds: 1 } } as const];

@@ -50,8 +50,8 @@ const anyMessages = fc
   .map((runs) => runs.flatMap(([type, variant, length]) => Array.from({ length }, () => ({ type, variant }))))
   .map((kinds) => kinds.map(({ type, variant }, n) => messageOf(type, n, variant)));
 
-test('messages arrive unchanged and in order, also at older peers and when columns are forwarded', () => {
-  fc.assert(
+test('messages arrive unchanged and in order, also at older peers and when columns are forwarded', async () => {
+  await fc.assert(
     fc.property(anyMessages, fc.constantFrom(OLDEST_VERSION, PROTOCOL_VERSION), (messages, protocolVersion) => {
       const [frame] = encodeFrames(messages);
       assert.deepEqual(decodeFrame(frame!), messages);
@@ -153,10 +153,10 @@ test('a short frame cannot stand for hundreds of megabytes; senders write such r
   );
 });
 
-test('a corrupted frame with columns is rejected, or has only valid rows', () => {
+test('a corrupted frame with columns is rejected, or has only valid rows', async () => {
   const frames = [...TYPES.map((type) => many(type, 3)), [ARRAY]].map((sent) => encodeFrames(sent)[0]!.slice());
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...frames), changes, (whole, edits) => {
       const frame = whole.slice();
       for (const [at, byte] of edits) frame[at % frame.length] = byte;

@@ -80,7 +80,7 @@ function compiled(node: ObjectNode, json: unknown): unknown {
   }
 }
 
-test('the compiled reader of v1 JSON accepts what the interpreter accepts, with the same result', () => {
+test('the compiled reader of v1 JSON accepts what the interpreter accepts, with the same result', async () => {
   const outcomes = { valid: 0, invalid: 0 };
   const changes = fc.array(fc.tuple(fc.nat(), fc.constantFrom(...REPLACEMENTS)), { minLength: 12, maxLength: 12 });
   for (const { node } of BODIES) {
@@ -104,7 +104,7 @@ test('the compiled reader of v1 JSON accepts what the interpreter accepts, with 
         outcomes[expected === INVALID ? 'invalid' : 'valid']++;
       }
     });
-    fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
   }
   assert.ok(outcomes.valid > 1000 && outcomes.invalid > 1000, JSON.stringify(outcomes));
 });
@@ -119,7 +119,7 @@ function outcomeOf(read: typeof readProtobuf, layout: MessageLayout, bytes: Uint
   }
 }
 
-test('the compiled protobuf decoder returns the values and errors of the interpreter', () => {
+test('the compiled protobuf decoder returns the values and errors of the interpreter', async () => {
   const reasons = new Set<unknown>();
   let decoded = 0;
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 6, maxLength: 6 });
@@ -147,7 +147,7 @@ test('the compiled protobuf decoder returns the values and errors of the interpr
         compare(bytes.map((old, i) => (i === at ? old ^ 2 : old)));
       }
     });
-    fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
   }
 
   assert.ok(decoded > 1000, `only ${decoded} inputs were decoded`);

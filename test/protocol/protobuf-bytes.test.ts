@@ -54,8 +54,8 @@ test('truncated bodies, and bodies with a changed byte, are decoded or rejected'
   }
 });
 
-test('random bytes are decoded or rejected', () => {
-  fc.assert(
+test('random bytes are decoded or rejected', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.constantFrom(...READERS), (bytes, read) => {
       isReadOrRefused(read, bytes);
     }),

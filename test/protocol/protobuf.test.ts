@@ -99,10 +99,10 @@ function fittedMessage<T>(form: Form, numbers: (typeof CALL_NUMBERS)['scheduler'
   return fitted(layouts.layoutOf(form.body, numbers[form.ours]!.body), message as Fields) as T;
 }
 
-test('round trip of every call, equal to JSON', () => {
+test('round trip of every call, equal to JSON', async () => {
   for (const api of APIS) {
     for (const form of TABLES[api].calls.byOurs.values()) {
-      fc.assert(
+      await fc.assert(
         fc.property(messagesOf(form.ours), (any) => {
           const message = fittedMessage(form, CALL_NUMBERS[api], any as SchedulerCall | ExecutorCall);
           const callers = 'executorId' in message && api === 'executor' ? {} : ids;
@@ -118,10 +118,10 @@ test('round trip of every call, equal to JSON', () => {
   }
 });
 
-test('round trip of every event, equal to JSON', () => {
+test('round trip of every event, equal to JSON', async () => {
   for (const api of APIS) {
     for (const form of TABLES[api].events.byOurs.values()) {
-      fc.assert(
+      await fc.assert(
         fc.property(messagesOf(form.ours), (any) => {
           const event = fittedMessage(form, EVENT_NUMBERS[api], any as never);
           const fromJson = eventFromV1(api as 'scheduler', eventToV1(event));
@@ -138,18 +138,22 @@ type Bodied = OperatorForm & { readonly body: NonNullable<OperatorForm['body']> 
 const bodied = (table: Readonly<Record<string, OperatorForm>>) =>
   Object.entries(table).filter((entry): entry is [string, Bodied] => entry[1].body !== null);
 
-function operatorBodies(form: Bodied, numbers: unknown, check: (body: object, node: Node) => void): void {
+async function operatorBodies(
+  form: Bodied,
+  numbers: unknown,
+  check: (body: object, node: Node) => void,
+): Promise<void> {
   const node = nodeOf(form.body) as ObjectNode;
   const layout = layouts.layoutOf(node, numbers as never);
-  fc.assert(
+  await fc.assert(
     fc.property(valuesOf(node), (any) => check(fitted(layout, any as Fields), node)),
     { numRuns: seedCount(6) },
   );
 }
 
-test('round trip of every call, response and event of the operator API', () => {
+test('round trip of every call, response and event of the operator API', async () => {
   for (const [type, form] of bodied(OPERATOR_CALLS)) {
-    operatorBodies(form, (OPERATOR_CALL_NUMBERS as Fields)[type], (body) => {
+    await operatorBodies(form, (OPERATOR_CALL_NUMBERS as Fields)[type], (body) => {
       const json = toV1Json(form.body, body as never);
       const call = operatorCallFromV1({ type, [type.toLowerCase()]: json });
       const back = operator.operatorCallFromProtobuf(operatorCallToProtobuf(call)) as { body: object };
@@ -157,7 +161,7 @@ test('round trip of every call, response and event of the operator API', () => {
     });
   }
   for (const [type, form] of bodied(OPERATOR_RESPONSES)) {
-    operatorBodies(form, (OPERATOR_RESPONSE_NUMBERS as Fields)[type], (body) => {
+    await operatorBodies(form, (OPERATOR_RESPONSE_NUMBERS as Fields)[type], (body) => {
       const bytes = operator.responseToProtobuf(type as OperatorResponseType, body);
       const back = responseFromProtobuf(bytes);
       assert.equal(back.type, type);
@@ -166,7 +170,7 @@ test('round trip of every call, response and event of the operator API', () => {
     });
   }
   for (const [type, form] of bodied(OPERATOR_EVENTS)) {
-    operatorBodies(form, (OPERATOR_EVENT_NUMBERS as Fields)[type], (body) => {
+    await operatorBodies(form, (OPERATOR_EVENT_NUMBERS as Fields)[type], (body) => {
       const bytes = operator.operatorEventToProtobuf({ type, body } as unknown as OperatorEvent);
       const back = operatorEventFromProtobuf(bytes);
       assert.deepEqual(toV1Json(form.body, back.body as never), toV1Json(form.body, body as never));

@@ -83,8 +83,8 @@ const operations: fc.Arbitrary<RegistryOperation> = fc.oneof(
   hosts.map((names) => ({ type: 'STOP_MAINTENANCE', machines: names.map(machine) }) as const),
 );
 
-test('snapshots restore operations; only known agents can be drained or deactivated', () => {
-  fc.assert(
+test('snapshots restore operations; only known agents can be drained or deactivated', async () => {
+  await fc.assert(
     fc.property(fc.array(operations, { maxLength: 30 }), (list) => {
       const registry = emptyRegistry();
       for (const operation of list) applyToRegistry(registry, operation);

@@ -50,8 +50,8 @@ test('operations change the registry, or are rejected with a reason', () => {
 const names = fc.constantFrom('a', 'b', 'c');
 const operations = fc.oneof(...[admit, giveUp, comeBack, remove].map((make) => names.map(make)));
 
-test('an agent has one state; a rejected operation changes nothing; snapshots restore the registry', () => {
-  fc.assert(
+test('an agent has one state; a rejected operation changes nothing; snapshots restore the registry', async () => {
+  await fc.assert(
     fc.property(fc.array(operations, { maxLength: 30 }), (list) => {
       const registry = emptyRegistry();
       for (const operation of list) {

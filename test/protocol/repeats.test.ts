@@ -28,8 +28,8 @@ function statuses(count: number): Message[] {
 
 const bytesOf = (frames: readonly Uint8Array[]): number => frames.reduce((sum, { length }) => sum + length, 0);
 
-test('frames with repeated values decode to the same messages, also with a general decoder', () => {
-  fc.assert(
+test('frames with repeated values decode to the same messages, also with a general decoder', async () => {
+  await fc.assert(
     fc.property(similar, (messages) => {
       const frames = encodeFrames(messages).map((frame) => frame.slice());
       assert.deepEqual(frames.flatMap(decodeFrame), messages);

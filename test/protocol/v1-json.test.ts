@@ -49,9 +49,9 @@ function asItReturns(node: Node, value: unknown): unknown {
 }
 
 for (const [name, schema] of Object.entries({ frameworkInfo, offer, taskInfo, taskStatus, unavailability })) {
-  test(`${name}: round trip, and text and tree are equal`, () => {
+  test(`${name}: round trip, and text and tree are equal`, async () => {
     const node = nodeOf(schema);
-    fc.assert(
+    await fc.assert(
       fc.property(valuesOf(node), (value) => {
         const tree = toV1Json(schema, value as never);
         assert.deepEqual(fromV1Json(schema, tree), asItReturns(node, value));
@@ -64,9 +64,9 @@ for (const [name, schema] of Object.entries({ frameworkInfo, offer, taskInfo, ta
 
 const keys = (table: object) => Object.keys(table) as MessageType[];
 
-test('round trip of every call of the scheduler API', () => {
+test('round trip of every call of the scheduler API', async () => {
   for (const type of keys(SCHEDULER_CALLS)) {
-    fc.assert(
+    await fc.assert(
       fc.property(messagesOf(type), (message) => {
         const ids = message.type === 'SUBSCRIBE' ? {} : { frameworkId };
         const json = callToV1('scheduler', { ...ids, message: message as SchedulerCall });
@@ -80,9 +80,9 @@ test('round trip of every call of the scheduler API', () => {
   }
 });
 
-test('round trip of every call of the executor API', () => {
+test('round trip of every call of the executor API', async () => {
   for (const type of keys(EXECUTOR_CALLS)) {
-    fc.assert(
+    await fc.assert(
       fc.property(messagesOf(type), (message) => {
         const own = message as ExecutorCall;
         const ids = own.type === 'EXECUTOR_SUBSCRIBE' ? own : { frameworkId, executorId };
@@ -97,11 +97,11 @@ test('round trip of every call of the executor API', () => {
   }
 });
 
-test('round trip of every event, and text and tree are equal', () => {
+test('round trip of every event, and text and tree are equal', async () => {
   const back = (type: MessageType, json: unknown) =>
     type in SCHEDULER_EVENTS ? eventFromV1('scheduler', json) : eventFromV1('executor', json);
   for (const type of [...keys(SCHEDULER_EVENTS), ...keys(EXECUTOR_EVENTS)]) {
-    fc.assert(
+    await fc.assert(
       fc.property(messagesOf(type), (message) => {
         const event = message as SchedulerEvent | ExecutorEvent;
         const json = eventToV1(event);
@@ -258,11 +258,11 @@ test('errors have the texts of Mesos', () => {
   for (const json of [null, 1, 'x', [], undefined]) refuses('INVALID_MESSAGE', () => callFromV1('scheduler', json));
 });
 
-test('any JSON gives a call or a MeteError', () => {
+test('any JSON gives a call or a MeteError', async () => {
   const types = fc.constantFrom(...keys(SCHEDULER_CALLS));
   const names = fc.constantFrom('task_id', 'agent_id', 'value', 'uuid', 'tasks', '__proto__');
   const bodies = fc.dictionary(names, fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(types, fc.jsonValue(), bodies, (type, id, body) => {
       try {
         callFromV1('scheduler', { type, framework_id: id, [type.toLowerCase()]: body });

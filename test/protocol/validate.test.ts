@@ -18,8 +18,8 @@ import { anyMessage, messagesOf, TYPES } from './arbitraries.js';
 const nodes = TYPES.map((type) => nodeOf(MESSAGES[type]));
 const checks = compileChecks(nodes);
 
-test('valid messages pass and are returned unchanged', () => {
-  fc.assert(
+test('valid messages pass and are returned unchanged', async () => {
+  await fc.assert(
     fc.property(anyMessage, (message) => assert.equal(checkMessage(message), message)),
     { numRuns: seedCount(300) },
   );
@@ -48,10 +48,10 @@ const others = fc.constantFrom<unknown>(
   ...[undefined, null, '', 'x', 0, -1, 0.5, NaN, Infinity, 2 ** 53, true, [], {}, [{}], [null], new Uint8Array(2), 7n],
 );
 
-test('the compiled check and the fault search agree', () => {
-  fc.assert(
-    fc.property(fc.nat({ max: TYPES.length - 1 }), fc.nat(), others, fc.context(), (i, at, other, context) => {
-      const [message] = fc.sample(messagesOf(TYPES[i]!), { numRuns: 1, seed: at });
+test('the compiled check and the fault search agree', async () => {
+  await fc.assert(
+    fc.property(fc.nat({ max: TYPES.length - 1 }), fc.nat(), others, fc.context(), async (i, at, other, context) => {
+      const [message] = await fc.sample(messagesOf(TYPES[i]!), { numRuns: 1, seed: at });
       const value = mutate(message, at, other);
       context.log(TYPES[i]!);
       assert.equal(checks[i]!(value), findFault(nodes[i]!, value, 'x') === null);

@@ -82,10 +82,10 @@ test('removes or replaces fields and words that a version lacks, at any depth', 
   }
 });
 
-test('messages of the last release reach its peers unchanged', () => {
+test('messages of the last release reach its peers unchanged', async () => {
   const strict = compileChecks([...messageNodesAt(OLDEST_VERSION).values()]);
   const checks = new Map([...messageNodesAt(OLDEST_VERSION).keys()].map((type, i) => [type, strict[i]!]));
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const frames = encodeFrames([message], { protocolVersion: OLDEST_VERSION });
       const [read] = frames.flatMap(decodeFrame);

@@ -75,8 +75,8 @@ const anyAttribute = fc.oneof(
   fc.nat(9).map((n): Attribute => ({ name: 'r', type: 'RANGES', ranges: [n, n + 2, n + 9, n + 9] })),
 );
 
-test('[C21] attributes survive JSON', () => {
-  fc.assert(
+test('[C21] attributes survive JSON', async () => {
+  await fc.assert(
     fc.property(fc.array(anyAttribute, { maxLength: 5 }), (attributes) => {
       const json: unknown = JSON.parse(JSON.stringify(attributesToJson(attributes)));
       assert.deepEqual(attributesFromJson(json), attributes);

@@ -42,11 +42,11 @@ test('the whole name of a card selects it, as nvidia-smi and as Slurm write it',
   assert.ok(!hasModel(textOf('NVIDIA RTX PRO 6000 Blackwell Workstation Edition'), name));
 });
 
-test('every accepted model is an expression that masters accept, and that means the same to them', () => {
+test('every accepted model is an expression that masters accept, and that means the same to them', async () => {
   const name = fc.stringMatching(/^[ab1 .|(*-]{0,50}$/);
   const longest = ['NVIDIA A100-SXM4-80GB MIG 1g.10gb', 'a '.repeat(10), 'a|'.repeat(9) + 'b', 'a'.repeat(70)];
   longest.push('a '.repeat(25), 'a|'.repeat(24) + 'b', 'a'.repeat(74));
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, (wanted, model) => {
       let pattern: string;
       try {

@@ -21,8 +21,8 @@ import { refuses } from './refuses.js';
 
 const [isList] = compileChecks([nodeOf(resourceList)]);
 
-test('resources survive a round trip through valid messages', () => {
-  fc.assert(
+test('resources survive a round trip through valid messages', async () => {
+  await fc.assert(
     fc.property(anyResources, fc.option(fc.constantFrom('eng', 'a/b'), { nil: undefined }), (resources, role) => {
       const messages = resourcesToMessages(resources, role);
       assert.equal(isList?.(messages), true);
@@ -33,8 +33,8 @@ test('resources survive a round trip through valid messages', () => {
   );
 });
 
-test('messages have the same content as the JSON format', () => {
-  fc.assert(
+test('messages have the same content as the JSON format', async () => {
+  await fc.assert(
     fc.property(anyResources, (resources) => {
       const viaJson = parseResourcesJson(JSON.parse(JSON.stringify(resources.toJSON())));
       assert.ok(viaJson.equals(resourcesFromMessages(resourcesToMessages(resources))));

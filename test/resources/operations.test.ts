@@ -171,9 +171,9 @@ test('unknown operations are rejected', () => {
   refuses('INVALID_ARGUMENT', () => conversionsOf(launch), 'operation.type "LAUNCH"');
 });
 
-test('[A79] [A84] operations never change quantities', () => {
+test('[A79] [A84] operations never change quantities', async () => {
   const size = fc.integer({ min: 1, max: 64 });
-  fc.assert(
+  await fc.assert(
     fc.property(size, size, size, (cpus, free, used) => {
       const start = Resources.fromScalars({ cpus: cpus + 1, disk: free + used });
       const reserved = pushReservation(Resources.fromScalars({ cpus, disk: used }), dynamic('a'));

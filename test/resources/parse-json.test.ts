@@ -109,8 +109,8 @@ test('[A86] a shared volume listed twice is two copies', () => {
   assert.deepEqual(two.toJSON(), [shared, shared]);
 });
 
-test('[C17] any resources survive a round trip', () => {
-  fc.assert(
+test('[C17] any resources survive a round trip', async () => {
+  await fc.assert(
     fc.property(anyResources, (value) => {
       const again = parseResourcesJson(JSON.parse(JSON.stringify(value)));
       assert.ok(again.equals(value));

@@ -133,9 +133,9 @@ test('[C16] invalid text is rejected with the invalid part and its position', ()
   refuses('INVALID_RESOURCES', () => parseResources(null as unknown as string), 'it is not a string');
 });
 
-test('[C16] any text is parsed or rejected with a MeteError', () => {
+test('[C16] any text is parsed or rejected with a MeteError', async () => {
   const piece = fc.constantFrom('cpus', '1', '5', 'e', '"', '💾', ' ', ...':;[]{}(),-.');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 14 }), (pieces) => {
       try {
         const value = parseResources(pieces.join(''));
@@ -165,8 +165,8 @@ const simpleLot = fc.oneof(
     .map(([list, extras]) => set('s', list, extras)),
 );
 
-test('[C16] plain and statically reserved resources survive a round trip', () => {
-  fc.assert(
+test('[C16] plain and statically reserved resources survive a round trip', async () => {
+  await fc.assert(
     fc.property(fc.array(simpleLot, { maxLength: 6 }), (lots) => {
       const value = Resources.of(lots);
       assert.ok(parseResources(String(value)).equals(value), String(value));

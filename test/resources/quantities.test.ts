@@ -38,8 +38,8 @@ test('[A25] quantities add exactly, and subtraction stops at zero', () => {
 
 const record = fc.dictionary(fc.constantFrom('cpus', 'mem', 'disk'), fc.integer({ min: 0, max: 9 }));
 
-test('arithmetic of quantities equals that of numbers', () => {
-  fc.assert(
+test('arithmetic of quantities equals that of numbers', async () => {
+  await fc.assert(
     fc.property(record, record, (left, right) => {
       const [a, b] = [q(left), q(right)];
       const names = ['cpus', 'mem', 'disk'];

@@ -29,8 +29,8 @@ for (const [what, [left, right]] of [
   ['few', small],
   ['many and few', mixed],
 ] as const) {
-  test(`[A25] [A26] [A86] plus, minus, contains and equals behave like in Mesos (${what})`, () => {
-    fc.assert(
+  test(`[A25] [A26] [A86] plus, minus, contains and equals behave like in Mesos (${what})`, async () => {
+    await fc.assert(
       fc.property(left, right, (a, b) => {
         const [modelA, modelB] = [model.modelOf(a), model.modelOf(b)];
         assertIs(a.plus(b), model.plus(modelA, modelB));
@@ -46,8 +46,8 @@ for (const [what, [left, right]] of [
   });
 }
 
-test('the order of lots does not matter', () => {
-  fc.assert(
+test('the order of lots does not matter', async () => {
+  await fc.assert(
     fc.property(fc.array(anyLot, { maxLength: 10 }), (lots) => {
       const value = Resources.of(lots);
       assertNormal(value);
@@ -57,8 +57,8 @@ test('the order of lots does not matter', () => {
   );
 });
 
-test('sums are commutative and associative, and contain their parts', () => {
-  fc.assert(
+test('sums are commutative and associative, and contain their parts', async () => {
+  await fc.assert(
     fc.property(anyResources, anyResources, anyResources, (a, b, c) => {
       assert.ok(a.plus(b).equals(b.plus(a)));
       assert.ok(
@@ -76,8 +76,8 @@ test('sums are commutative and associative, and contain their parts', () => {
   );
 });
 
-test('quantities of unshared resources add up', () => {
-  fc.assert(
+test('quantities of unshared resources add up', async () => {
+  await fc.assert(
     fc.property(anyResources, anyResources, (a, b) => {
       const [left, right] = [a.nonShared(), b.nonShared()];
       const sum = left.plus(right);
@@ -89,8 +89,8 @@ test('quantities of unshared resources add up', () => {
   );
 });
 
-test('operands do not change', () => {
-  fc.assert(
+test('operands do not change', async () => {
+  await fc.assert(
     fc.property(anyResources, anyResources, (a, b) => {
       const before = JSON.stringify([a, b]);
       a.plus(b);
@@ -102,8 +102,8 @@ test('operands do not change', () => {
   );
 });
 
-test('each filter and its opposite partition a value', () => {
-  fc.assert(
+test('each filter and its opposite partition a value', async () => {
+  await fc.assert(
     fc.property(anyResources, (a) => {
       assert.ok(a.reserved().plus(a.unreserved()).equals(a));
       assert.ok(a.revocable().plus(a.nonRevocable()).equals(a));

@@ -39,8 +39,10 @@ test('[A25] sums of decimals are exact: ten times 0.1 is 1', () => {
   assert.equal(fromMilli(sum), 1);
 });
 
-test('[A25] an amount survives printing and parsing', () => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: 4e15 }), (milli) => assert.equal(toMilli(fromMilli(milli)), milli)));
+test('[A25] an amount survives printing and parsing', async () => {
+  await fc.assert(
+    fc.property(fc.integer({ min: 0, max: 4e15 }), (milli) => assert.equal(toMilli(fromMilli(milli)), milli)),
+  );
 });
 
 test('invalid amounts are rejected by name', () => {
@@ -74,8 +76,8 @@ function assertNormal(ranges: Ranges): void {
   }
 }
 
-test('[A26] ranges are sets of integers in a canonical form', () => {
-  fc.assert(
+test('[A26] ranges are sets of integers in a canonical form', async () => {
+  await fc.assert(
     fc.property(pairs, (flat) => {
       const ranges = normalizeRanges(flat);
       assertNormal(ranges);
@@ -86,8 +88,8 @@ test('[A26] ranges are sets of integers in a canonical form', () => {
   );
 });
 
-test('[A26] union, difference and containment of ranges equal those of integer sets', () => {
-  fc.assert(
+test('[A26] union, difference and containment of ranges equal those of integer sets', async () => {
+  await fc.assert(
     fc.property(pairs, pairs, (flatA, flatB) => {
       const a = normalizeRanges(flatA);
       const b = normalizeRanges(flatB);
@@ -125,8 +127,8 @@ test('ranges are limited to 2^53 - 1', () => {
 
 const strings = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'é', '💾', 'aa', ''), { maxLength: 8 });
 
-test('[A26] set resources are sets of strings', () => {
-  fc.assert(
+test('[A26] set resources are sets of strings', async () => {
+  await fc.assert(
     fc.property(strings, strings, (left, right) => {
       const a = normalizeItems(left);
       const b = normalizeItems(right);

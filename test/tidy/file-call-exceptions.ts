@@ -69,7 +69,12 @@ export const OF_MASTER = {
     'platform/storage/process-lock',
     'platform/system/files',
   ],
-  'files of the kernel': ['platform/system/processes', 'platform/system/system'],
+  'files of the kernel': [
+    'platform/system/container-cgroups',
+    'platform/system/processes',
+    'platform/system/socket-owners',
+    'platform/system/system',
+  ],
   'in functions that a master does not call': ['platform/http/body'],
 };
 
@@ -82,6 +87,7 @@ export const OF_AGENT = {
     'containers/oci/machine',
   ],
   'files of the kernel': [
+    'agent/shell/executor-authentication',
     'agent/shell/memory-watch',
     'containers/cgroups/cgroup-mounts',
     'containers/cgroups/cgroups',

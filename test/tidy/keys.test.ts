@@ -1,4 +1,4 @@
-/** Each statement of the table "Who may do what" in docs/operate/security.md has a test that proves it. */
+/** Each statement of the table of credentials in docs/operate/security.md has a test that proves it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { projectFiles } from './sources.js';
@@ -8,88 +8,38 @@ const TOKENS = 'test/agent/shell/v1/authentication.test.ts';
 const MASTER = 'test/master/authorization.test.ts';
 const OPERATORS = 'test/platform/http/operator-tokens.test.ts';
 const UI = 'test/clients/ui/agent-tokens.test.ts';
-const TLS = 'test/platform/transport/tls.test.ts';
-const TEAMS = 'test/e2e/teams.test.ts';
+const CLOSED = 'test/e2e/closed/tokens.test.ts';
 
 type Proof = readonly [file: string, title: string];
 
 /** The statements by holder, with the file and the title of their tests. */
 const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
-  nothing: {
-    'read `/health` and `/version`': [TOKENS, 'reads and the operator API require authentication'],
-    'read the state, run commands, or register': [TOKENS, 'reads and the operator API require authentication'],
-    'use up the memory of a master, or keep operators out': [
-      'test/platform/transport/unauthenticated.test.ts',
-      'idle unauthenticated clients give way, clients with credentials stay',
-    ],
-  },
-  'the token of an executor, which its tasks can read': {
+  'the token of an executor': {
     'act as this executor': [TOKENS, 'native connections need the token of the executor'],
-    'run commands below its own container, as its own users': [KEYS, 'an executor token: starts, waits for and ends'],
-    'use other containers, become root, read the state of the agent': [KEYS, 'an executor token: no other container'],
+    'run commands below its container': [KEYS, 'an executor token: starts, waits for and ends'],
+    "use other containers, or read the agent's state": [KEYS, 'an executor token: no other container'],
+  },
+  "the token of a module's driver or a Slurm job": {
+    "act as the job's principal while its task runs": [CLOSED, 'the operator and the user run commands, modules'],
+    'invite anyone': [CLOSED, 'nor its browser invites anyone'],
   },
   'the certificate of an agent': {
     'register an agent': [MASTER, 'a certificate for agents registers no framework, and one for users no agent'],
-    'be the master of other agents': [TLS, 'certificates are good only for the purpose that they state'],
-    'take over the id of another agent': [
-      'test/master/agent-principals.test.ts',
-      'another principal cannot take over an agent',
-    ],
+    "take over another's id": ['test/master/agent-principals.test.ts', 'another principal cannot take over an agent'],
     'register a framework': [MASTER, 'a certificate for agents registers no framework'],
-    'use the HTTP APIs of masters and agents': [
-      'test/platform/http/access.test.ts',
-      'a certificate for agents authenticates',
-    ],
+    'use the HTTP APIs': ['test/platform/http/access.test.ts', 'a certificate for agents authenticates'],
   },
-  'a token of the web UI for an agent': {
-    'for ten minutes, read from this agent what the ACLs permit to its user': [
-      UI,
-      'whoever signs in at the master reads sandboxes',
-    ],
-    'change anything or run commands': [OPERATORS, 'an executor is no operator, and an operator no executor'],
-    'use another agent': [OPERATORS, 'a token for another agent is refused'],
+  'a session of the web UI': {
+    'what its principal may': [CLOSED, 'a link signs a browser in'],
+    'read from agents': [UI, 'whoever signs in at the master reads sandboxes'],
+    'run commands on agents': [OPERATORS, 'an executor is no operator, and an operator no executor'],
+    'invite anyone': [CLOSED, 'nor its browser invites anyone'],
   },
-  'the password or certificate of a user': {
-    'what the ACLs permit': [MASTER, 'a task is authorized for its user'],
-    'run a command on an agent as a user, or in a role, that the ACLs forbid to its tasks': [
-      KEYS,
-      "the master's ACLs apply on agents",
-    ],
-  },
-  'the certificate of a user': {
-    'register an agent': [MASTER, 'a certificate for agents registers no framework, and one for users no agent'],
-  },
-  'the principal of a job': {
-    'see the job, its output, history and `mete why`': [TEAMS, 'a principal sees its job'],
-    'change it': [TEAMS, 'a job that has lost a permission starts nothing'],
-    'run it in a role, as a user, with a secret or at a priority that the ACLs forbid': [
-      TEAMS,
-      'a submission is refused with the reason',
-    ],
-    'start instances after a revocation': [TEAMS, 'the jobs of a revoked certificate start nothing'],
-  },
-  'a user of [another team](teams.md)': {
-    'run its own jobs': [TEAMS, 'a job runs under the uid of its principal'],
-    'find your job in `/jobs`, `/services`, the history or `mete why`': [TEAMS, 'another team sees none of them'],
-    'read its output': [TEAMS, 'another team sees none of them'],
-    'change it': [TEAMS, 'another team cannot change a job'],
-    'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
-    'run anything under its identity': [TEAMS, 'another team cannot change a job, or take its name'],
-    'take its name at a load balancer': [TEAMS, 'another team cannot change a job, or take its name'],
-  },
-  'an operator with `teardown_frameworks`': {
-    'stop a job': [TEAMS, 'an operator stops the job of another principal'],
-    'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
-    'change what the job of another principal runs': [TEAMS, 'what it submits runs as itself'],
-  },
-  'the hashes of passwords in the files of a master': {
+  "the hashes of passwords in a master's files": {
     'sign in': [
       'test/platform/http/password-checks.test.ts',
       'a password is checked against its hash; the hash is no password',
     ],
-  },
-  'the certificate of a master, or `ca.key`': {
-    everything: [MASTER, 'a certificate for agents registers no framework'],
   },
 };
 
@@ -108,7 +58,7 @@ function rowsBelow(heading: string, text: string): string[][] {
 
 test('each statement about the holder of a key has a test', () => {
   const [page] = projectFiles(/^docs\/operate\/security\.md$/);
-  const rows = rowsBelow('## Who may do what', page!.text);
+  const rows = rowsBelow('## Threat model', page!.text);
   const stated = Object.fromEntries(
     rows.map(([holder = '', ...cells]) => {
       return [holder, cells.flatMap((cell) => cell.split('; ')).filter((statement) => statement !== '')];

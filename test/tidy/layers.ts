@@ -69,6 +69,7 @@ export const MODULES: readonly SourceModule[] = [
   // Names of files as bytes.
   impure('base/file-names.ts', 0),
   impure('base/replace-file.ts', 0),
+  impure('base/tickets.ts', 0),
   impure('base/package-folder.ts', 1),
   impure('base/own-user.ts', 1),
   impure('base/long-timer.ts', 1, {}, { also: ['base/wait.ts'] }),

@@ -14,7 +14,7 @@ const EXCEPTIONS = {
   'what the client of a thread has printed, whose code the thread runs': 'framework/modules/worker/',
   'responses of masters and agents, which grow with the cluster': `agent/shell/cluster-acls clients/cli/master-client
     clients/cli/jobs/managed/service-watch clients/cli/tasks/ clients/cli/views/ master/shell/master-roster
-    platform/tls/fetch protocol/error-header sim/load/`,
+    framework/task/shell/execute platform/tls/fetch protocol/error-header sim/load/`,
   "output of the machine's container programs": 'containers/cni/plugin containers/docker/ containers/oci/',
 };
 

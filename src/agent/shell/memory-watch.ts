@@ -8,6 +8,7 @@
  *    highest OOM score, and if the kernel kills it, it gets the same reason.
  */
 import { readFile } from 'node:fs/promises';
+import { startTimer } from '../../base/long-timer.js';
 import { MIB } from '../../base/size.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
 import { fieldOf, type FreeMemory, readFreeMemory } from '../../containers/cgroups/free-memory.js';
@@ -108,7 +109,7 @@ export class MemoryWatch {
   start(): () => void {
     let isStopped = false;
     const checkAfter = (pauseMs: number): void => {
-      setTimeout(() => isStopped || void this.check().then(checkAfter), pauseMs).unref();
+      startTimer(() => isStopped || void this.check().then(checkAfter), pauseMs).unref();
     };
     checkAfter(MOST_PAUSE_MS);
     return () => void (isStopped = true);

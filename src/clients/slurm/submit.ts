@@ -159,7 +159,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     given['mem-per-cpu'] = String(sizeOf(options, 'mem-per-cpu'));
   const ids = { uid: process.getuid?.(), gid: process.getgid?.() };
   const ofMemory =
-    options.lastOf(...MEMORY_OPTIONS) === undefined ? [[DEFAULT_MEM_LABEL.key, DEFAULT_MEM_LABEL.value]] : [];
+    options.lastOf(...MEMORY_OPTIONS) === undefined ? { [DEFAULT_MEM_LABEL.key]: DEFAULT_MEM_LABEL.value } : {};
   const labels = asText({ ...given, ...ids, partition, tasks, nodes: allocation.likelyNodes, command });
   return {
     displayName,
@@ -169,10 +169,10 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...gangOf(allocation),
     ...(await chainFieldsOf(options, follower, request)),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
-    labels: Object.fromEntries([
-      ...Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value]),
+    labels: {
+      ...Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
       ...ofMemory,
-    ]),
+    },
   };
 }
 

@@ -3,7 +3,7 @@
  * first presents it gets a session of that client.
  */
 import { LOCAL_OPERATOR } from '../../base/local-peer.js';
-import { Tickets } from '../transport/tickets.js';
+import { Tickets } from '../../base/tickets.js';
 import { type Access, authenticatePrincipal, REFUSED } from './access.js';
 import { respondJson, respondText } from './responses.js';
 import type { Route } from './router.js';

@@ -77,7 +77,7 @@ interface Issuer {
 
 const newKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
 
-const printKey = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+const printKey = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' });
 
 /** A private key in PEM. */
 export function newKey(): string {

@@ -3,6 +3,7 @@ import { createPublicKey } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { errorMessage, MeteError } from '../../base/errors.js';
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import type { JoinJson, JoinRequest } from '../../protocol/join.js';
 import type { ListenerCheck } from '../system/socket-owners.js';
 import { pem } from './der.js';
@@ -59,7 +60,7 @@ export async function requestCertificate(
   tls: TlsIdentity | null,
   secret?: string,
 ): Promise<JoinJson> {
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }) as string;
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' });
   const body = JSON.stringify({ ...wanted, secret, public_key: publicKey });
   const url = `${tls === null ? 'http' : 'https'}://${master}/join`;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
@@ -75,7 +76,7 @@ export async function requestCertificate(
   };
 
   const [status, text] = await send().catch((error: unknown) => Promise.reject(unreachable(master, error)));
-  if (status === 200) return JSON.parse(text) as JoinJson;
+  if (status === 200) return parseLimitedJson(text, MAX_VALUES.item) as JoinJson;
   throw status < 500 ? refused(master, text, wanted.kind) : unreachable(master, new Error(text));
 }
 

@@ -13,6 +13,7 @@ import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { timerMs } from '../../base/duration.js';
 import type { LocalPeer } from '../../base/local-peer.js';
+import type { Tickets } from '../../base/tickets.js';
 import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION, versionRefusal } from '../../protocol/versions.js';
 import { isLocalConnection } from '../system/own-addresses.js';
@@ -26,7 +27,6 @@ import { type HttpClient, NodeExchange } from './node-exchange.js';
 import { Pipelines } from './pipelines.js';
 import { limitReports } from './refusal-reports.js';
 import { RequestMessage } from './request-body.js';
-import type { Tickets } from './tickets.js';
 import { isTls, type Refusal, TlsPort } from './tls-port.js';
 import {
   LINK_PATH,

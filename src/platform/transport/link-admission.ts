@@ -5,9 +5,9 @@
  * Other clients use the HTTP port.
  */
 import { type FailureLimit, hostOf } from '../../base/failure-limit.js';
+import { Tickets } from '../../base/tickets.js';
 import type { Credentials } from '../tls/password-hash.js';
 import { admissionProof, isProof } from './link-proof.js';
-import { Tickets } from './tickets.js';
 import type { LinkAdmission } from './transport.js';
 
 export interface LinkAdmissionOptions {

@@ -1,8 +1,8 @@
 /** The transport on node:http and the npm package `ws`: works wherever Node runs. */
 import type { LocalPeer } from '../../base/local-peer.js';
+import { Tickets } from '../../base/tickets.js';
 import { type HttpListenerOptions, openHttpListener } from './http-listener.js';
 import { LinkTimeouts } from './link-timeouts.js';
-import { Tickets } from './tickets.js';
 import { checkAddress, closeOnce, limitsWith, type Listener, type ListenOptions, type Transport } from './transport.js';
 import { connect } from './ws-connect.js';
 

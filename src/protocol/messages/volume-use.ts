@@ -13,6 +13,6 @@ export const volumeUse = object(
 );
 export type VolumeUse = Type.Static<typeof volumeUse>;
 
-export function volumeUseOf(volumeId: string, { taskId, labels = [] }: Pick<TaskInfo, 'taskId' | 'labels'>): VolumeUse {
-  return { volumeId, taskId, labels: labels.filter(({ key }) => key.startsWith('mete.')) };
+export function volumeUseOf(volumeId: string, task: Pick<TaskInfo, 'taskId' | 'labels'>): VolumeUse {
+  return { volumeId, taskId: task.taskId, labels: (task.labels ?? []).filter(({ key }) => key.startsWith('mete.')) };
 }

@@ -225,7 +225,7 @@ export type StoredInstance = Type.Static<typeof storedInstance>;
 
 /** The framework that runs the jobs of a principal. */
 export const jobFrameworks = longList(
-  object({ principal: optional(text('Principal.')), frameworkId: frameworkId }, 'A framework.'),
+  object({ principal: optional(text('Principal.')), frameworkId }, 'A framework.'),
   'The frameworks of jobs.',
 );
 

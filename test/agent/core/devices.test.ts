@@ -211,10 +211,10 @@ test('tasks of a former release keep the devices of their containers, and the ot
   ]);
 });
 
-test('random launches, kills and ends: no GPU is in two processes, and every launch starts or ends', () => {
+test('random launches, kills and ends: no GPU is in two processes, and every launch starts or ends', async () => {
   const MODELS = ['a', 'a', 'a', 'b', 'b'];
   const step = fc.tuple(fc.constantFrom('run', 'run', 'kill', 'exit'), fc.nat(7), fc.constantFrom('a', 'b', undefined));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const agent = Harness.registered(machine(...MODELS));
       const wanted = new Map<string, { count: number; model: string | undefined }>();

@@ -195,13 +195,13 @@ class Play {
   }
 }
 
-test('with random events the invariants hold, every task ends once, and no state is left', () => {
+test('with random events the invariants hold, every task ends once, and no state is left', async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom(...KINDS), fc.nat({ max: 60 }), fc.nat({ max: 60 })), {
     minLength: 20,
     maxLength: 150,
   });
   let ends = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const play = new Play();
       for (const step of [['master', 0, 1], ['register', 0, 0], ...list] as Step[]) {

@@ -23,8 +23,8 @@ test('random numbers are uniform', () => {
   for (const count of counts) assert.ok(count > 850 && count < 1_150, String(count));
 });
 
-test('deadlines are returned in order', () => {
-  fc.assert(
+test('deadlines are returned in order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 50 })), (times) => {
       const heap = createDeadlines<number>();
       for (const atMs of times) heap.push({ atMs, subject: atMs });

@@ -141,8 +141,8 @@ function settle(play: Play): void {
   arrive(play);
 }
 
-test('[C52] the receiver gets all accepted updates in order, without loss, additions or duplicates', () => {
-  fc.assert(
+test('[C52] the receiver gets all accepted updates in order, without loss, additions or duplicates', async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const play: Play = {
         streams: makeStreams(MIN_MS, MAX_MS),

@@ -18,7 +18,7 @@ test('an executor keeps the end of its task for an agent that is connected, but 
     send: (call) => void sent.push(call),
     startTask(_info, _alone, events) {
       events.running();
-      end = events.ended;
+      end = (...args) => events.ended(...args);
       return { kill: () => undefined };
     },
     now: () => 0,

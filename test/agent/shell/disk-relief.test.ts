@@ -82,7 +82,7 @@ test('a choice covers the shortage if any can, and needs each of its sandboxes',
   const amount = (max: number) => fc.record({ bytes: fc.nat(max), inodes: fc.nat(max) });
 
   await fc.assert(
-    fc.asyncProperty(fc.array(amount(20)), amount(50), async (sizes, shortage) => {
+    fc.property(fc.array(amount(20)), amount(50), async (sizes, shortage) => {
       const covers = (names) =>
         ['bytes', 'inodes'].every((unit) => names.reduce((sum, name) => sum + sizes[name][unit], 0) >= shortage[unit]);
       const all = Object.keys(sizes);

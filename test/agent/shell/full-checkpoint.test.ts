@@ -31,7 +31,7 @@ test(
 
     const filler = join(disk, 'filler');
     let failures = 0;
-    const property = fc.asyncProperty(steps, async (play) => {
+    const property = fc.property(steps, async (play) => {
       const directory = mkdtempSync(join(disk, 'meta-'));
       const open = () =>
         openCheckpointFiles({

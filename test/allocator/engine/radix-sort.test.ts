@@ -12,7 +12,7 @@ const SHARES = fc.oneof(
   fc.nat(1000).map((steps) => 0.5 + steps * 2 ** -53),
 );
 
-test('sorts by share and then by the ties, with few or many distinct shares, however close or far apart', () => {
+test('sorts by share and then by the ties, with few or many distinct shares, however close or far apart', async () => {
   const sorter = new RadixSort();
   const distinct = fc.array(SHARES, { minLength: 1, maxLength: 300, size: 'max' });
   const fewOrMany = fc.oneof(distinct, fc.array(SHARES, { minLength: 1, maxLength: 3 }));
@@ -26,5 +26,5 @@ test('sorts by share and then by the ties, with few or many distinct shares, how
     sorter.sort(order, length, shares, before);
     assert.deepEqual([...order], [...nodes.sort((a, b) => (before(a, b) ? -1 : 1)), -1]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -22,8 +22,8 @@ const native: EngineFactory = (engineOptions) => {
 
 const RUNS = Number(process.env['METE_TWIN_RUNS'] ?? seedCount(300));
 
-test('engines agree on valid programs, including counters', { skip }, () => {
-  fc.assert(
+test('engines agree on valid programs, including counters', { skip }, async () => {
+  await fc.assert(
     fc.property(options(fc.boolean()), numbers(1500), (engineOptions, decisions) => {
       const steps = stepsOf(engineOptions, decisions);
       assert.deepEqual(playAll(native, engineOptions, steps), playAll(typescript, engineOptions, steps));
@@ -32,9 +32,9 @@ test('engines agree on valid programs, including counters', { skip }, () => {
   );
 });
 
-test('engines agree with hundreds of siblings and agents', { skip }, () => {
+test('engines agree with hundreds of siblings and agents', { skip }, async () => {
   const crowd = fc.record({ size: fc.integer({ min: 100, max: 700 }), seed: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(options(fc.boolean()), crowd, (engineOptions, { size, seed }) => {
       const two = { ...engineOptions, kinds: 2, randomFrameworks: false };
       const steps = crowdSteps(size, seed);
@@ -44,8 +44,8 @@ test('engines agree with hundreds of siblings and agents', { skip }, () => {
   );
 });
 
-test('valid programs are accepted', () => {
-  fc.assert(
+test('valid programs are accepted', async () => {
+  await fc.assert(
     fc.property(options(fc.boolean()), numbers(1500), (engineOptions, decisions) => {
       const shown = playAll(typescript, engineOptions, stepsOf(engineOptions, decisions));
       assert.deepEqual(
@@ -92,8 +92,8 @@ function withoutCosts(shown: readonly string[]): string[] {
   return shown.slice(0, -1).map((line) => line.replace(memory, '$1'));
 }
 
-test('incremental and complete cycles make the same grants', () => {
-  fc.assert(
+test('incremental and complete cycles make the same grants', async () => {
+  await fc.assert(
     fc.property(options(fc.constant(true)), numbers(1500), (engineOptions, decisions) => {
       const steps = stepsOf(engineOptions, decisions);
       const incremental = playAll(typescript, engineOptions, steps);
@@ -104,8 +104,8 @@ test('incremental and complete cycles make the same grants', () => {
   );
 });
 
-test('walks that skip most clients make the grants of complete cycles, in both engines', () => {
-  fc.assert(
+test('walks that skip most clients make the grants of complete cycles, in both engines', async () => {
+  await fc.assert(
     fc.property(options(fc.constant(true)), fc.nat(), (engineOptions, seed) => {
       const steps = sparseSteps(engineOptions, seed);
       const incremental = playAll(typescript, engineOptions, steps);
@@ -135,9 +135,9 @@ function aftermath(run: number): Step[] {
   ];
 }
 
-test('engines agree on corrupted programs', { skip }, () => {
+test('engines agree on corrupted programs', { skip }, async () => {
   const spoil = fc.array(fc.tuple(fc.nat(), noise), { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(options(fc.boolean()), numbers(800), spoil, (engineOptions, decisions, spoilt) => {
       const steps = stepsOf(engineOptions, decisions);
       for (const [at, number] of spoilt) {
@@ -153,9 +153,9 @@ test('engines agree on corrupted programs', { skip }, () => {
   );
 });
 
-test('engines agree on random numbers', { skip }, () => {
+test('engines agree on random numbers', { skip }, async () => {
   const program = fc.array(noise, { maxLength: 60, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(options(fc.boolean()), fc.array(program, { maxLength: 30, size: 'max' }), (engineOptions, programs) => {
       const steps: Step[] = [{ kind: 'apply', program: prologue(engineOptions.kinds) }];
       programs.forEach((noisy, i) => {

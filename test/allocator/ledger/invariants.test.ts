@@ -267,7 +267,7 @@ function scalarsOf(values: readonly Resources[]): number[] {
   });
 }
 
-onEngines('the ledger keeps its invariants, and leaks no value', (factory) => {
+onEngines('the ledger keeps its invariants, and leaks no value', async (factory) => {
   const playAll = (changes: Change[]): void => {
     const books = new Books(factory);
     for (const one of changes) {
@@ -276,5 +276,5 @@ onEngines('the ledger keeps its invariants, and leaks no value', (factory) => {
     }
     books.close();
   };
-  fc.assert(fc.property(fc.array(change, { maxLength: 60, size: 'max' }), playAll), { numRuns: seedCount(100) });
+  await fc.assert(fc.property(fc.array(change, { maxLength: 60, size: 'max' }), playAll), { numRuns: seedCount(100) });
 });

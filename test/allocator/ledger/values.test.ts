@@ -45,13 +45,13 @@ function start() {
   return { codec, values, pack, make, consume };
 }
 
-test('a codec unpacks what it has packed, also after it has learnt other values', () => {
+test('a codec unpacks what it has packed, also after it has learnt other values', async () => {
   const roundTrips = (list: Resources[]): void => {
     const { codec, pack } = start();
     const packed = list.map(pack);
     list.forEach((value, at) => assertSame(codec.unpack(Float64Array.of(7, ...packed[at]!), 1), value));
   };
-  fc.assert(fc.property(fc.array(resources), roundTrips), { numRuns: seedCount(200) });
+  await fc.assert(fc.property(fc.array(resources), roundTrips), { numRuns: seedCount(200) });
 });
 
 test('a codec packs no unknown name, and no packed value contains one', () => {
@@ -63,7 +63,7 @@ test('a codec packs no unknown name, and no packed value contains one', () => {
   assert.deepEqual(pack(known), packed);
 });
 
-test('sums and differences are those of Resources, and leave no value behind', () => {
+test('sums and differences are those of Resources, and leave no value behind', async () => {
   const compute = (a: Resources, b: Resources): void => {
     const { values, make, consume } = start();
     const [left, right] = [make(a), make(b)];
@@ -75,7 +75,7 @@ test('sums and differences are those of Resources, and leave no value behind', (
     assertSame(consume(right), b);
     assert.equal(values.count, 0);
   };
-  fc.assert(fc.property(resources, resources, compute), RUNS);
+  await fc.assert(fc.property(resources, resources, compute), RUNS);
 });
 
 test('a sum of two variants of a volume has the details that Resources gives it', () => {
@@ -92,7 +92,7 @@ test('a sum of two variants of a volume has the details that Resources gives it'
   }
 });
 
-test('a value contains what its Resources contain, in the store and in the codec', () => {
+test('a value contains what its Resources contain, in the store and in the codec', async () => {
   const { codec, values, pack, make } = start();
   const compare = (a: Resources, b: Resources): void => {
     const related = [a, b, a.plus(b), a.minus(b)];
@@ -103,5 +103,5 @@ test('a value contains what its Resources contain, in the store and in the codec
       }
     }
   };
-  fc.assert(fc.property(resources, resources, compare), RUNS);
+  await fc.assert(fc.property(resources, resources, compare), RUNS);
 });

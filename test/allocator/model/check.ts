@@ -25,17 +25,19 @@ export interface Size {
 }
 
 /** Checks a property; a failure is shrunk and printed with its seed. Returns the number of sequences. */
-export function checkPlays({ part, most }: Size, property: (options: PlainOptions, list: Step[]) => void): number {
+export async function checkPlays(
+  { part, most }: Size,
+  property: (options: PlainOptions, list: Step[]) => void,
+): Promise<number> {
   let plays = 0;
   const counted = (options: PlainOptions, list: Step[]): void => {
     plays++;
     property(options, list);
   };
-  fc.assert(fc.property(anyOptions, steps(20, most), counted), {
+  await fc.assert(fc.property(anyOptions, steps(20, most), counted), {
     numRuns: Math.ceil(RUNS * part),
     seed: SEED,
-    includeErrorInReport: true,
-    ...(RUNS > DEFAULT_RUNS ? {} : { interruptAfterTimeLimit: LIMIT_MS }),
+    plugins: RUNS > DEFAULT_RUNS ? [] : [fc.interruptAfterTimeLimit(LIMIT_MS)],
   });
   return plays;
 }

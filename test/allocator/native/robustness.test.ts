@@ -47,7 +47,7 @@ const METHODS = [
 
 /** Values of all types; each is invalid for at least one parameter. */
 function oddities(): unknown[] {
-  const resizable = Reflect.construct(ArrayBuffer, [64, { maxByteLength: 128 }]) as ArrayBuffer;
+  const resizable = new ArrayBuffer(64, { maxByteLength: 128 });
   const throwing = { valueOf: () => assert.fail('no JavaScript is run'), length: 5 };
   return [
     ...[undefined, null, true, -1, 0.5, NaN, Infinity, 2 ** 53, 10n, 'text', Symbol('s'), {}, [1, 2], throwing],
@@ -180,7 +180,7 @@ test('the adapter enlarges its buffers for large numbers of grants', { skip }, (
 
 test('buffers may be detached, shrunk, shared or views at any time', { skip }, () => {
   const engine = create();
-  const resizable = Reflect.construct(ArrayBuffer, [800, { maxByteLength: 1600 }]) as ArrayBuffer;
+  const resizable = new ArrayBuffer(800, { maxByteLength: 1600 });
   const ops = new Float64Array(resizable);
   ops.set([Op.SET_TOTALS, 1, 1]);
   engine.apply(ops, 3);

@@ -107,7 +107,7 @@ test('lists tasks in 80 columns, with why they ended', async (t) => {
 });
 
 test('pages have every task once, also with equal times', async (t) => {
-  const ends = fc.sample(fc.nat(40), { seed: 1, numRuns: 1500 });
+  const ends = await fc.sample(fc.nat(40), { seed: 1, numRuns: 1500 });
   const served = await serve(
     t,
     ends.map((end, n) => record(`t${n}`, { endMs: MONDAY + end })),
@@ -180,9 +180,9 @@ test('reads the names of days and months as their beginning in local time', () =
   assert.throws(() => period('today', 'yesterday'), /--until.*not after the beginning/s);
 });
 
-test('reads prices as they are printed, and rejects doubtful ones', () => {
+test('reads prices as they are printed, and rejects doubtful ones', async () => {
   const price = fc.double({ min: 0, max: 1e12, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.constantFrom('cpus', 'mem', 'fpga'), price, { minKeys: 1 }), (prices) => {
       assert.deepEqual(PRICES.read(PRICES.print(PRICES.read(prices, 'p')), 'p'), new Map(Object.entries(prices)));
     }),
@@ -207,9 +207,9 @@ test('reads prices as they are printed, and rejects doubtful ones', () => {
     assert.throws(() => PRICES.read(text, 'p'), error, text);
 });
 
-test('no cell of CSV is a formula, whether a spreadsheet splits at commas or semicolons', () => {
+test('no cell of CSV is a formula, whether a spreadsheet splits at commas or semicolons', async () => {
   const cell = fc.string({ unit: fc.constantFrom(...'=+-@,;" \t\nA('), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(cell, { minLength: 2, maxLength: 3 }), (cells) => {
       const line = csvLine(cells);
       const fields = `${line},`.matchAll(/(?:"((?:[^"]|"")*)"|([^",\n]*)),/gy);

@@ -23,7 +23,8 @@ const server = createServer((request, response) => {
     const listed =
       url.split('?')[0] === '/jobs' ? { jobs: jobs.map((job) => ({ ...job, state: 'SUCCEEDED' })) } : undefined;
     if (method === 'POST') posted.push(JSON.parse(body) as JobSpec);
-    const found = method === 'POST' ? posted.at(-1) : (listed ?? jobs.find(({ name }) => url.includes(name)));
+    const store = url === '/store' ? { unavailable: { reason: 'no store', hint: 'none' }, quota_bytes: 0 } : undefined;
+    const found = method === 'POST' ? posted.at(-1) : (listed ?? store ?? jobs.find(({ name }) => url.includes(name)));
     response.writeHead(found === undefined ? 404 : 200).end(JSON.stringify(found));
   });
 });

@@ -21,9 +21,9 @@ test('a table that is too wide continues below, with its first column again', ()
   assert.equal(resultTable(...table, PIPE).split('\n').length, 3);
 });
 
-test('any table fits 80 columns, and loses no letter of a cell', () => {
+test('any table fits 80 columns, and loses no letter of a cell', async () => {
   const cell = fc.string({ unit: fc.constantFrom('x', 'x', '表', ' '), maxLength: 120, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(cell, cell), { minLength: 1, maxLength: 9 }), (columns) => {
       const text = resultTable(
         ['name', ...columns.map(([title]) => title)],

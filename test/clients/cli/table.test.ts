@@ -74,11 +74,11 @@ test('disables formulas for spreadsheets, and only there', () => {
   assert.match(printTable(HEAD, rows, { isTerminal: false, columns: 80 }), /^=1\+1\t/m);
 });
 
-test('shrinks the widest columns to a minimum width', () => {
+test('shrinks the widest columns to a minimum width', async () => {
   assert.deepEqual(fitWidths([3, 10], 80), [3, 10]);
   assert.deepEqual(fitWidths([3, 30, 20], 47), [3, 20, 20]);
   assert.deepEqual(fitWidths([3, 30, 20], 10), [3, 6, 6]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(200), { minLength: 1, maxLength: 8 }), fc.nat(300), (widths, columns) => {
       const fitted = fitWidths(widths, columns);
       const total = fitted.reduce((sum, width) => sum + width, 0) + 2 * (widths.length - 1);

@@ -29,10 +29,10 @@ test('a signal that the witness has got too is not passed on, whichever gets it 
   };
   await hitWitness('SIGHUP');
   process.emit('SIGHUP', 'SIGHUP');
-  process.emit('SIGUSR2', 'SIGUSR2');
-  assert.deepEqual(await settle(), ['SIGUSR2']);
-  process.emit('SIGUSR2', 'SIGUSR2');
-  await hitWitness('SIGUSR2');
+  process.emit('SIGALRM', 'SIGALRM');
+  assert.deepEqual(await settle(), ['SIGALRM']);
+  process.emit('SIGALRM', 'SIGALRM');
+  await hitWitness('SIGALRM');
   assert.deepEqual(await settle(), []);
   process.emit('SIGHUP', 'SIGHUP');
   assert.deepEqual(await settle(), ['SIGHUP']);

@@ -21,7 +21,7 @@ import fc from '../../property.js';
 
 const TABLE = optionTable(sbatch.options);
 
-test('options mean the same in every spelling', () => {
+test('options mean the same in every spelling', async () => {
   const spelled = fc.string({ minLength: 1 }).chain((value) =>
     fc.constantFrom<[string[], [string, string][]]>(
       [['-J', value], [['job-name', value]]],
@@ -40,7 +40,7 @@ test('options mean the same in every spelling', () => {
       [['--nice'], [['nice', '']]],
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(spelled), fc.array(fc.string()), (given, rest) => {
       const { options, operands } = parseOptions(
         TABLE,
@@ -56,8 +56,8 @@ test('options mean the same in every spelling', () => {
   );
 });
 
-test('directives keep any quoted word, up to the first command', () => {
-  fc.assert(
+test('directives keep any quoted word, up to the first command', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(fc.string())), fc.constantFrom('"', "'"), (lines, quote) => {
       const quoted = (word: string): string => quote + word.replace(/["'\\]/g, '\\$&') + quote;
       const header = lines.map((words) => `#SBATCH ${words.map(quoted).join(' \t')} # it's a comment\n\n # text\n`);
@@ -66,13 +66,13 @@ test('directives keep any quoted word, up to the first command', () => {
   );
 });
 
-test('lists of hosts, time limits and sizes are read as they were printed', () => {
-  fc.assert(
+test('lists of hosts, time limits and sizes are read as they were printed', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.stringMatching(/^(n|a-1\.b|r2n)[019]{0,3}$/)), (hosts) => {
       assert.deepEqual(expandHosts(compressHosts(hosts)), hosts);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 500_000 }), fc.boolean(), (count, isShort) => {
       assert.equal(readTimeLimit(printSpan(count * 60, isShort)), count * 60);
       assert.equal(sizeOf(new Options([['mem', printSize(count * 512)]]), 'mem'), count * 512);
@@ -159,7 +159,7 @@ test('a dependency names a member by its index or its number, or the correspondi
 test('a random value of any option gives a job or an error with a message', async () => {
   const names = [...optionTable(sbatch.options).values()].map(({ name }) => name);
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...names), text, async (name, value) => {
+    fc.property(fc.constantFrom(...names), text, async (name, value) => {
       const submission = { options: new Options([[name, value]]), defaultName: 'a', command: 'a', environment: {} };
       await jobOf(submission, masterWith([])).catch((error: unknown) => expectMessage(error, value));
     }),
@@ -167,12 +167,12 @@ test('a random value of any option gives a job or an error with a message', asyn
   );
 });
 
-test('random text gives a result or an error with a message', () => {
+test('random text gives a result or an error with a message', async () => {
   const table = optionTable(sbatch.options);
   const total = { cpus: 2 };
   const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total, used: {} }] as const;
   const flags = fc.constantFrom(...table.keys());
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, flags, flags, (one, other, flag, second) => {
       const readers = [
         () => allocationOf(parseOptions(table, [flag, one, second, other]).options, nodes),

@@ -25,7 +25,7 @@ class Side {
   }
 }
 
-test('each message arrives once and in order, wherever connections break', () => {
+test('each message arrives once and in order, wherever connections break', async () => {
   const side = fc.nat(1);
   const step = fc.oneof(
     fc.record({ type: fc.constant('send'), side, data: fc.option(fc.uint8Array(), { nil: undefined }) }),
@@ -33,7 +33,7 @@ test('each message arrives once and in order, wherever connections break', () =>
     fc.record({ type: fc.constant('reconnect'), side }),
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const sides = [new Side(), new Side()];
       const deliver = (from: number, bytes: number): void =>

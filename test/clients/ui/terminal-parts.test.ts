@@ -45,9 +45,9 @@ test('colors become parts, and other control sequences disappear', () => {
   for (const [text, expected] of cases) assert.equal(shown(text), expected, JSON.stringify(text));
 });
 
-test('text without sequences stays as it is', () => {
+test('text without sequences stays as it is', async () => {
   const text = fc.string({ unit: anyCharacter }).map((value) => value.replace(/[\u001b\r]/g, ''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (value) => shown(value) === value),
     { seed: 3 },
   );

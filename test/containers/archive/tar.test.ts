@@ -47,7 +47,7 @@ const ITEM: fc.Arbitrary<TarItem> = fc.record({
 
 test('entries are read as they were written, whatever the sizes of names, numbers and chunks', async () => {
   const items = fc.array(ITEM, { maxLength: 5 });
-  const property = fc.asyncProperty(items, fc.integer({ min: 1, max: 2000 }), async (written, chunkSize) => {
+  const property = fc.property(items, fc.integer({ min: 1, max: 2000 }), async (written, chunkSize) => {
     const found = await read(tarOf(written), chunkSize);
     const expected = written.map(({ content = '', ...item }) => {
       const bytes = Buffer.from(content);
@@ -120,7 +120,7 @@ test('damaged archives end with an error or with fewer entries, never with an ex
   const attributes = new Map([['user.a', 'b']]);
   const valid = tarOf([{ name: 'x'.repeat(120), content: 'abc', attributes }, { name: 'b' }]);
   const damage = fc.array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)), { minLength: 1, maxLength: 8 });
-  const property = fc.asyncProperty(damage, async (changes) => {
+  const property = fc.property(damage, async (changes) => {
     const bytes = Buffer.from(valid);
     for (const [at, value] of changes) bytes[at] = value;
     await read(bytes).catch((error: unknown) => assert.equal((error as Error).constructor, Error, String(error)));

@@ -32,7 +32,7 @@ async function play(agent: AgentFolders, tasks: number): Promise<void> {
   const sent = await onDisk(await agent.run());
   const left = new Map<string, string[]>();
   let former = '';
-  for (const script of fc.sample(scripts, tasks)) {
+  for (const script of await fc.sample(scripts, { numRuns: tasks })) {
     const sandbox = await agent.start();
     assert.deepEqual(await onDisk(sandbox), sent, `after: ${former}`);
     left.set(sandbox, [script, ...(await onDisk(await agent.finish(sandbox, script)))]);

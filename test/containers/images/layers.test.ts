@@ -194,7 +194,7 @@ test('[C89] sparse files keep their holes', SKIP, async (t) => {
 test('[C89] random sparse files are unpacked as they are read', SKIP, async (t) => {
   const part = fc.record({ gap: fc.nat(1200), bytes: fc.nat(1200) });
   const file = fc.record({ parts: fc.array(part, { maxLength: 6 }), end: fc.nat(1200) });
-  const files = fc.sample(file, { numRuns: 200, seed: 30 }).map(({ parts, end }, i) => {
+  const files = (await fc.sample(file, { numRuns: 200, seed: 30 })).map(({ parts, end }, i) => {
     let size = 0;
     let whole = '';
     const fragments = parts.map(({ gap, bytes }) => {
@@ -264,7 +264,7 @@ test('[C89] random layers write nothing outside their folder', SKIP, async (t) =
   const other = temporaryFolder(t);
   const linkName = fc.constantFrom(...TARGETS, other, join(other, 'a'));
   const items = fc.array(fc.record({ name: NAME, linkName, type: TYPE }), { minLength: 1, maxLength: 8 });
-  const property = fc.asyncProperty(items, async (some) => {
+  const property = fc.property(items, async (some) => {
     await unpack(t, tarOf(some)).catch((error: unknown) => assert.ok(error instanceof MeteError, String(error)));
     assert.deepEqual(readdirSync(other), []);
   });

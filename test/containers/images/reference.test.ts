@@ -59,7 +59,7 @@ test('[C89] invalid names are rejected with a reason', () => {
   }
 });
 
-test('[C89] any text is a name or is rejected, and the full name is stable', () => {
+test('[C89] any text is a name or is rejected, and the full name is stable', async () => {
   const pieces = ['a', 'B', '0', '.', '-', '_', '/', ':', '@', 'localhost', 'oci:', DIGEST, '..', '\0', ' '];
   const names = fc.array(fc.constantFrom(...pieces), { maxLength: 9 }).map((parts) => parts.join(''));
   const property = fc.property(names, (name) => {
@@ -73,7 +73,7 @@ test('[C89] any text is a name or is rejected, and the full name is stable', () 
     assert.equal(printReference(parseReference(full)), full);
     if (parseReference(name).kind === 'registry') assert.doesNotMatch(full, /\/\.\.(\/|$)|\0/);
   });
-  fc.assert(property, { numRuns: 2000 });
+  await fc.assert(property, { numRuns: 2000 });
 });
 
 test('[C89] the default registry is a URL, a host or a directory', () => {

@@ -176,13 +176,13 @@ suite('the runner of ranges', { skip: program === '' && 'the native launcher is 
   });
 });
 
-test('events never report more indices than a range has, and later events only add to earlier ones', () => {
+test('events never report more indices than a range has, and later events only add to earlier ones', async () => {
   const line = fc.oneof(
     fc.constantFrom('range', 'plain', 'last', 'exit 0 0', 'next', 'next -1', 'next 1e9'),
     fc.nat(300).map((ms) => `next ${ms}`),
     fc.string(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 20 }), fc.nat(200), (lines, cut) => {
       const text = lines.map((one) => `${one}\n`).join('');
       const [part, whole] = [parseProgress(text.slice(0, cut), INDICES), parseProgress(text, INDICES)];

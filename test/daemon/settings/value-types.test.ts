@@ -90,7 +90,7 @@ test('warns about a duration below 1,000 without a unit', () => {
   for (const value of ['0', 0, '1000', 60_000, '30s', '30ms']) assert.equal(warningFor!(value), null);
 });
 
-test('prints durations in the largest unit that gives an integer', () => {
+test('prints durations in the largest unit that gives an integer', async () => {
   const rows: [number, string][] = [
     [0, '0ns'],
     [15_000, '15secs'],
@@ -103,13 +103,13 @@ test('prints durations in the largest unit that gives an integer', () => {
     [604_800_000, '1weeks'],
   ];
   for (const [value, text] of rows) assert.equal(printDuration(value), text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2 ** 40), (value) => duration().read(printDuration(value), 'x') === value),
     { seed: 7 },
   );
 });
 
-test('parses and prints sizes in powers of 1024', () => {
+test('parses and prints sizes in powers of 1024', async () => {
   reads(bytes(), [
     ['512MB', 512 * 1024 ** 2],
     ['2gb', 2 * 1024 ** 3],
@@ -124,7 +124,7 @@ test('parses and prints sizes in powers of 1024', () => {
   refuses(bytes(), '99999999TB', /out of range/);
   assert.equal(printBytes(0), '0B');
   assert.equal(printBytes(1536 * 1024 ** 2), '1536MB');
-  fc.assert(fc.property(fc.nat(2 ** 40), (value) => bytes().read(printBytes(value), 'x') === value));
+  await fc.assert(fc.property(fc.nat(2 ** 40), (value) => bytes().read(printBytes(value), 'x') === value));
 });
 
 test('parses booleans, enumerations and lists', () => {

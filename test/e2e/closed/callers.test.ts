@@ -165,7 +165,7 @@ describe('the callers of a closed cluster', { skip }, () => {
       [agent, [EXECUTOR_CALLS, AGENT_EVENTS], impostor],
     ] as const) {
       for (const type of tables.flatMap(Object.keys) as MessageType[]) {
-        const [message] = fc.sample(messagesOf(type), { seed: 1, numRuns: 1 });
+        const [message] = await fc.sample(messagesOf(type), { seed: 1, numRuns: 1 });
         for (const name of ['revoked', 'account', 'clearText', 'noCertificate', 'forwarded', 'page'] as const) {
           const answers = await answersTo(callers[name], server, [message!, last]);
           const refusals = ['ERROR', 'PING', 'EXECUTOR_ERROR', 'EXECUTOR_SHUTDOWN'];

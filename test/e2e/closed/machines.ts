@@ -28,7 +28,7 @@ export interface Machine {
 export interface Machines {
   readonly ground: Ground;
   readonly machines: readonly Machine[];
-  close(): Promise<void>;
+  readonly close: () => Promise<void>;
 }
 
 function argsOf(line: string): string[] {

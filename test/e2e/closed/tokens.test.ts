@@ -21,7 +21,7 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
   let firstToken: string;
 
   const workDir = (): string => join(first.directory, 'mete', readdirSync(join(first.directory, 'mete'))[0]!);
-  const agentOn = async (ip: string): Promise<string> => {
+  const agentOn = (ip: string): string => {
     const { slaves } = JSON.parse(first.curl(`http://${MASTER}/slaves`)) as { slaves: { id: string; pid: string }[] };
     return slaves.find(({ pid }) => pid.includes(ip))!.id;
   };
@@ -102,6 +102,16 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     assert.match(get(`/agents/${agentId}/files/download?path=/slave/log`), /^403/);
   });
 
+  test("neither an operator's job nor its browser invites anyone", async () => {
+    const script = `${process.execPath} ${PROGRAM} invite mallory 2>&1 | grep 'Only operators'`;
+    await first.succeed('mete slurm sbatch --wait -o /dev/null --wrap', script);
+
+    const jar = join(laptop.directory, 'operator-cookies');
+    laptop.curl('-k', '-c', jar, (await first.succeed('mete ui')).trim());
+    const post = ['-H', 'x-mete-ui: 1', '--json', '{"name": "mallory"}', `https://${MASTER}/invitations`];
+    assert.match(laptop.curl('-k', '-b', jar, ...post), /Only operators/);
+  });
+
   test('a revoked machine stays out, also with its token and a new key', async () => {
     await laptop.succeed('mete delete page');
     const members = JSON.parse(await first.succeed('mete members --json')) as { name: string }[];
@@ -142,7 +152,7 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
   test('restarts, a restore and a lost authority end no task', async () => {
     await first.succeed('mete run --name db --restart always -- sh -c', 'echo $$; exec sleep 1000');
     const pid = (await first.until('mete logs db', /\d/)).trim();
-    const id = await agentOn('10.77.0.2');
+    const id = agentOn('10.77.0.2');
     const isBack = async (): Promise<void> => {
       await first.until('mete agents', new RegExp(`${id}\\t.*\\tactive`));
       assert.equal((await first.until('mete logs db', /\d/)).trim(), pid);

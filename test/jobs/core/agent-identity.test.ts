@@ -159,7 +159,7 @@ for (const registrations of [1, MAX_TOKENS - 1, MAX_TOKENS]) {
   });
 }
 
-test('through crashes at any moment, the original keeps its id, and a refused copy never gets it', () => {
+test('through crashes at any moment, the original keeps its id, and a refused copy never gets it', async () => {
   const faults: Record<string, (on: Machines) => void> = {
     restart: (on) => on.cluster.restartAgent('a1', 'disk'),
     reboot: (on) => on.boot('a1', 0),
@@ -190,5 +190,5 @@ test('through crashes at any moment, the original keeps its id, and a refused co
     on.boot('a1', 90_000);
     on.expect(['a1'], ['clone']);
   });
-  fc.assert(property, { numRuns: seedCount(40) });
+  await fc.assert(property, { numRuns: seedCount(40) });
 });

@@ -35,8 +35,8 @@ function cpusOf(on: ControlledCluster): Record<string, number | undefined> {
   );
 }
 
-test('a set of indices is printed as it is read, and other texts are refused', () => {
-  fc.assert(
+test('a set of indices is printed as it is read, and other texts are refused', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(60), { minLength: 1 }), (given) => {
       const indices = given.sort((a, b) => a - b);
       assert.deepEqual(parseIndices(printIndices(indices)), indices);
@@ -50,9 +50,9 @@ test('a set of indices is printed as it is read, and other texts are refused', (
   );
 });
 
-test('a time with a zone is read as by Date', () => {
+test('a time with a zone is read as by Date', async () => {
   const zones = fc.constantFrom('Z', '+05:30', '-00:45', '-11:00');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 1e14 }), zones, (ms, zone) => {
       const text = new Date(ms).toISOString().replace('Z', zone);
       assert.equal(parseIsoTime(text), Date.parse(text));

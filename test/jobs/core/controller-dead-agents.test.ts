@@ -641,7 +641,7 @@ const UPDATED: Partial<JobSpec>[] = [
 ];
 
 for (const spec of UPDATED) {
-  test(`silent machines block no update of ${JSON.stringify(spec)}, and follow if they return`, () => {
+  test(`silent machines block no update of ${JSON.stringify(spec)}, and follow if they return`, async () => {
     // In place, an update needs two survivors.
     const hosts = fc.subarray(['a1', 'a2', 'a3'], { minLength: 1, maxLength: spec.update?.maxSurge === 0 ? 1 : 2 });
     const failover = fc.constantFrom('none', 'at the loss', 'in the update');
@@ -665,6 +665,6 @@ for (const spec of UPDATED) {
       on.advance(200_000);
       assert.deepEqual([on.job().state, commands(on)], ['RUNNING', ['y', 'y', 'y']]);
     });
-    fc.assert(play, { numRuns: seedCount(12) });
+    await fc.assert(play, { numRuns: seedCount(12) });
   });
 }

@@ -198,9 +198,9 @@ test('a gang with a mistake is rejected', () => {
   }
 });
 
-test('after any losses, failovers and changes, exactly one whole attempt runs; after a stop, nothing', () => {
+test('after any losses, failovers and changes, exactly one whole attempt runs; after a stop, nothing', async () => {
   const step = fc.tuple(fc.constantFrom('partition', 'failover', 'scale', 'restart'), fc.nat(2), fc.nat(3000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), fc.array(step, { maxLength: 5 }), (isService, steps) => {
       const on = new ControlledCluster(4);
       on.create({ ...GANG, restart: isService ? 'always' : 'on-failure' });

@@ -94,7 +94,7 @@ test('stopIfUnmet ends a whole chain, and only the instances that cannot start',
   assert.deepEqual(on.launched.slice(2), ['a.1', 'each.1']);
 });
 
-test('exactly the instances whose counterparts have succeeded run, across stops and failovers', () => {
+test('exactly the instances whose counterparts have succeeded run, across stops and failovers', async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom('cancel', 'failover', 'stop', 'wait'), fc.nat(3), fc.nat(1500)));
   const check = (given: [string, number, number][], stopIfUnmet: boolean): void => {
     const on = new ControlledCluster(1);
@@ -115,7 +115,7 @@ test('exactly the instances whose counterparts have succeeded run, across stops 
     assert.deepEqual(succeeded('b'), succeeded('a'));
     assert.equal(on.job('b').waiting, stopIfUnmet ? 0 : 4 - succeeded('a').length);
   };
-  fc.assert(fc.property(steps, fc.boolean(), check), { numRuns: seedCount(40) });
+  await fc.assert(fc.property(steps, fc.boolean(), check), { numRuns: seedCount(40) });
 });
 
 test('unknown jobs and indices, cycles, and jobs that cannot wait so are refused', () => {

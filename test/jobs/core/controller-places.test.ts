@@ -22,7 +22,7 @@ function crash(on: ControlledCluster, choice: number): void {
   if (running.length > 0) on.cluster.killExecutor(running[choice % running.length], 9);
 }
 
-test('a waiting array gets no place of a service whose instances end in any order and at any distance', () => {
+test('a waiting array gets no place of a service whose instances end in any order and at any distance', async () => {
   const step = fc.record({
     choice: fc.nat(),
     pauseMs: fc.oneof(fc.nat(3), fc.nat(12), fc.constantFrom(500, 995, 1100)),
@@ -38,7 +38,7 @@ test('a waiting array gets no place of a service whose instances end in any orde
     on.advance(20_000);
     assert.deepEqual([on.job().running, on.job('sweep').running], [COUNT, 0]);
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test('an instance in its backoff keeps its place under a new leader', () => {

@@ -565,13 +565,13 @@ test('mete why gives equal jobs the same obstacle to preemption, and none to a j
   );
 });
 
-test('the task of a numbered job without labels has only that of its run', () => {
+test('the task of a numbered job without labels has only those of its run and its stamp', () => {
   const on = clusterOf(1);
   submit(on, '1', 1);
   const [framework] = on.cluster.master.state.frameworks.values();
   assert.deepEqual(
     [...framework!.tasks.values()].map(({ extras }) => extras.labels!.map(({ key }) => key)),
-    [['mete.run']],
+    [['mete.stamp', 'mete.run']],
   );
 });
 

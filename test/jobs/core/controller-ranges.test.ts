@@ -127,9 +127,9 @@ test('a range counts as one instance for parallelism, and lower indices still st
   }
 });
 
-test('each index runs once through failovers, restarts of agents, scaling and cancellations', () => {
+test('each index runs once through failovers, restarts of agents, scaling and cancellations', async () => {
   const step = fc.record({ afterMs: fc.nat(200), kind: fc.nat(4), index: fc.nat(COUNT - 1) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 8 }), fc.boolean(), (steps, isLimited) => {
       const play = new ArrayPlay(isLimited ? { parallelism: 2 } : {});
       const { cluster } = play.on;
@@ -172,8 +172,8 @@ test('an agent without ranges resends a status, and the master fails before the 
   assert.deepEqual([play.on.job().succeeded, play.repeated()], [COUNT, []]);
 });
 
-test('after a stop, a retry does not repeat the indices that have succeeded in a range', () => {
-  fc.assert(
+test('after a stop, a retry does not repeat the indices that have succeeded in a range', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 100, max: 700 }), fc.boolean(), (afterMs, failsOver) => {
       const play = new ArrayPlay({ count: 1000 });
       play.advance(afterMs);
@@ -194,8 +194,8 @@ test('after a stop, a retry does not repeat the indices that have succeeded in a
   );
 });
 
-test('the indices of a lost range run again, and none counts as succeeded without a start', () => {
-  fc.assert(
+test('the indices of a lost range run again, and none counts as succeeded without a start', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(150), { maxLength: 10 }), (pausesMs) => {
       const play = new ArrayPlay();
       for (const ms of pausesMs) {

@@ -306,7 +306,7 @@ test('other work under the same name does not take the tasks and volumes, and na
   assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`does not use the volumes ${id} `));
 });
 
-test('whatever was deployed since, a service keeps an instance while it returns to the backup', () => {
+test('whatever was deployed since, a service keeps an instance while it returns to the backup', async () => {
   const deploy = fc.record({
     command: fc.constantFrom('one', 'two', 'three'),
     count: fc.integer({ min: 2, max: 4 }),
@@ -337,7 +337,7 @@ test('whatever was deployed since, a service keeps an instance while it returns 
     );
     assert.equal(on.job(spec.name).state, 'RUNNING');
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 test('clients find the tasks that a job has taken back, although they are older than the job', () => {

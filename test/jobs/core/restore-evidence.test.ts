@@ -76,11 +76,11 @@ function outcomeOf({ spec, steps, backupAt, afterOnce }: Play, fault: 'failover'
   return { results, specs, launched: on.launched.sort().join(), running: on.infos().length };
 }
 
-test('whatever users did since the backup, a restore leads to the same runs and results as a failover', () => {
+test('whatever users did since the backup, a restore leads to the same runs and results as a failover', async () => {
   const property = fc.property(plays, (play) =>
     assert.deepEqual(outcomeOf(play, 'restore'), outcomeOf(play, 'failover')),
   );
-  fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? 40) });
+  await fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? 40) });
 });
 
 for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {
@@ -270,12 +270,12 @@ test('no number is given twice, also if no source knows the jobs, and one backup
   assert.equal(new Set(numbers).size, 3);
 });
 
-test('a malformed label names no run', () => {
+test('a malformed label names no run', async () => {
   const property = fc.property(
     fc.oneof(fc.string(), fc.json()),
     (value) => runIn([{ key: 'mete.run', value }]) === null,
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 for (const runMs of [0, 130_000]) {

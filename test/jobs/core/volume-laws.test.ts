@@ -252,7 +252,7 @@ for (const [fields, isHeld] of CHANGES) {
   });
 }
 
-test('whatever happens, no volume is destroyed, and a job with two volumes is listed only after a choice', () => {
+test('whatever happens, no volume is destroyed, and a job with two volumes is listed only after a choice', async () => {
   let restore = (): void => undefined;
   const steps: Record<string, (on: Database) => unknown> = {
     apply: (on) => on.call({ type: 'APPLY', spec: DB }),
@@ -293,5 +293,5 @@ test('whatever happens, no volume is destroyed, and a job with two volumes is li
       assert.deepEqual([on.mounted(), on.listed('db').length], [[existing[0]], 1]);
     },
   );
-  fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? seedCount(30)) });
+  await fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? seedCount(30)) });
 });

@@ -155,14 +155,14 @@ test('the schema and apply agree on each value, in YAML and in JSON', () => {
   }
 });
 
-test('the schema and apply agree on combinations of fields', () => {
+test('the schema and apply agree on combinations of fields', async () => {
   const isValid = (setting: object) =>
     BASES.some((base) => refusalOf({ name: 'a', ...base, ...setting }, 'a.json') === null);
   const setting = fc.oneof(
     { arbitrary: fc.constantFrom(...SETTINGS.filter(isValid)), weight: 3 },
     fc.constantFrom(...SETTINGS),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...BASES), fc.array(setting, { minLength: 2, maxLength: 4 }), (base, settings) => {
       compare(Object.assign({ name: 'a' }, base, ...settings));
     }),

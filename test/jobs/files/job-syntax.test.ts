@@ -88,9 +88,9 @@ test('aliases that loop or multiply are refused', async () => {
   await assert.rejects(read(`- &a0 ${'x'.repeat(1000)}\n${levels.join('')}`), /expands/);
 });
 
-test('any value is read back from JSON and from YAML', () => {
+test('any value is read back from JSON and from YAML', async () => {
   const valueOf = (name: string, text: string): unknown => parseJobText(name, text, nodeOf(jobSpec)).value;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), (inner) => {
       const text = JSON.stringify({ inner });
       const value: unknown = JSON.parse(text);

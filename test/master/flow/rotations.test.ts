@@ -114,14 +114,14 @@ for (const refuseSeconds of [5, 0]) {
   });
 }
 
-test('any idle frameworks let a busy one have the agent, and get it about once in an interval at most', () => {
+test('any idle frameworks let a busy one have the agent, and get it about once in an interval at most', async () => {
   const anyIdle = fc.record({
     refuseSeconds: fc.constantFrom(0, 0.1, 1, 5),
     delayMs: fc.constantFrom(1, 7, 130, 450),
     accepts: fc.boolean(),
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyIdle, { minLength: 1, maxLength: 30, size: 'max' }), (idle) => {
       const { world, busy, sleepers } = setUp(idle);
       const startMs = world.nowMs;

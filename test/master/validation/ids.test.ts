@@ -29,8 +29,8 @@ test('[B174] ids are valid file names: not empty, at most 255 bytes, no slashes,
   ]);
 });
 
-test('ids are limited by their length in bytes', () => {
-  fc.assert(
+test('ids are limited by their length in bytes', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: anyCharacter, minLength: 60, maxLength: 300 }), (id) => {
       const isRejected = validateId(id) === 'ID must not be greater than 255 characters';
       assert.equal(isRejected, Buffer.byteLength(id) > 255);

@@ -345,9 +345,9 @@ const VALID_TASK: fc.Arbitrary<TaskInfo> = fc
     }),
   );
 
-test('[B174] any valid task is accepted, and rejected with any single error', () => {
+test('[B174] any valid task is accepted, and rejected with any single error', async () => {
   const faults = FAULTS.filter(([more]) => !('limits' in more || 'executor' in more || 'command' in more));
-  fc.assert(
+  await fc.assert(
     fc.property(VALID_TASK, fc.constantFrom(...faults), (task, [fault, text]) => {
       assert.equal(validateTask(task, context, AVAILABLE), null);
       assert.equal(validateTask({ ...task, ...fault }, context, AVAILABLE), text);

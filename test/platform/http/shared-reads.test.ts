@@ -159,7 +159,7 @@ test('a fast client does not wait for a stalled one, which is disconnected after
 test('in any order of reads and disconnects, those who stay get everything, within the limit of memory', async () => {
   const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(9)), { maxLength: 40, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(fc.nat(8), steps, async (maxBytes, script) => {
+    fc.property(fc.nat(8), steps, async (maxBytes, script) => {
       const clients = [0, 1, 2].map(() => clientOf({ isFast: false }));
       const staying = new Set(clients);
       const budget = { maxBytes, bytes: 0 };

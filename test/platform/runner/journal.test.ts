@@ -102,8 +102,8 @@ test('a frame with a wrong checksum or length counts as a truncated tail', () =>
   assert.match(read(path).torn?.reason ?? '', /exceeds the limit/);
 });
 
-test('any bytes are a valid journal or give INVALID_JOURNAL', () => {
-  fc.assert(
+test('any bytes are a valid journal or give INVALID_JOURNAL', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, withMagic) => {
       const path = join(folder, 'garbage');
       writeFileSync(path, withMagic ? Buffer.concat([MAGIC, bytes]) : bytes);

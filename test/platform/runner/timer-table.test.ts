@@ -15,8 +15,8 @@ const steps = fc.array(
   { maxLength: 300 },
 ) as fc.Arbitrary<Step[]>;
 
-test('behaves like a sorted list', () => {
-  fc.assert(
+test('behaves like a sorted list', async () => {
+  await fc.assert(
     fc.property(steps, (program) => {
       const table = new TimerTable();
       let list: { timer: string; atMs: number }[] = [];

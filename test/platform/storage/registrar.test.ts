@@ -267,7 +267,7 @@ function plain({ agents, principals, unreachable, gone, deactivated, draining, w
 
 test('[B25] after random operations the stored registry equals the current one', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.array(operations, { maxLength: 4 }), { maxLength: 12 }), async (batches) => {
+    fc.property(fc.array(fc.array(operations, { maxLength: 4 }), { maxLength: 12 }), async (batches) => {
       const kept = emptyStore();
       const { registrar } = await open(createMemoryBackend(kept));
       for (const batch of batches) await store(registrar, ...batch);

@@ -55,8 +55,8 @@ function stored(batches: readonly (readonly JobOperation[])[]) {
   return { registry, entries, form };
 }
 
-test('after random operations the stored jobs equal the current ones', () => {
-  fc.assert(
+test('after random operations the stored jobs equal the current ones', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(operations, { maxLength: 4 }), { minLength: 1, maxLength: 12 }), (batches) => {
       const { registry, entries } = stored(batches);
       const read = readRegistry([...entries], 'memory');
@@ -101,7 +101,7 @@ test('equal environments and scripts are stored once, and count once for each pr
   assert.throws(() => readRegistry(damaged, 'memory'), { code: 'REGISTRY_CORRUPT' });
 });
 
-test('a shared entry lasts as long as a job or version uses it', () => {
+test('a shared entry lasts as long as a job or version uses it', async () => {
   const changes = fc
     .tuple(names, fc.constantFrom('ann', 'bob'), fc.nat(5), fc.nat(2))
     .map(([name, principal, variant, kind]): JobOperation => {
@@ -112,7 +112,7 @@ test('a shared entry lasts as long as a job or version uses it', () => {
     });
   const removals = ['web', 'web-1', 'sweep'].map((name): JobOperation => ({ type: 'REMOVE_JOB', name }));
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(changes, { maxLength: 4 }), { minLength: 4 }), (batches) => {
       const { registry, entries } = stored(batches);
       const read = readRegistry([...entries], 'memory');

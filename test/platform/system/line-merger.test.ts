@@ -30,7 +30,7 @@ test('writes the lines of each source whole and in order, at any chunk boundary 
   const chunk = fc.record({ from: fc.nat(3), bytes: fc.array(byte, { maxLength: 40 }), waits: fc.boolean() });
   const chunks = fc.array(chunk, { maxLength: 40, size: 'max' });
 
-  const check = fc.asyncProperty(chunks, fc.integer({ min: 1, max: 30 }), async (given, maxMemoryBytes) => {
+  const check = fc.property(chunks, fc.integer({ min: 1, max: 30 }), async (given, maxMemoryBytes) => {
     const pieces: Uint8Array[] = [];
     let isBusy = false;
     const write = (bytes: Uint8Array): void => {

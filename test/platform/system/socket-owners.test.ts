@@ -28,7 +28,10 @@ async function acceptFrom(t: TestContext, options: { uid?: number; through?: str
   const [program, ...args] = [...(options.through ?? []), 'bash', '-c', script];
   const child = spawn(program, args, { uid: options.uid, cwd: '/', stdio: 'inherit' });
   const [socket] = (await once(server, 'connection')) as [Socket];
-  t.after(() => Promise.all([socket.destroy(), once(child, 'close')]));
+  t.after(() => {
+    socket.destroy();
+    return once(child, 'close');
+  });
   return socket;
 }
 

@@ -64,7 +64,7 @@ master_tasks_running 3
 
 test('prints valid Prometheus text without duplicate samples for any names', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.dictionary(fc.string(), fc.double()), async (figures) => {
+    fc.property(fc.dictionary(fc.string(), fc.double()), async (figures) => {
       const samples = new Set<string>();
       for (const line of (await prometheusText(figures)).split('\n').slice(0, -1)) {
         if (line.startsWith('#')) {
@@ -80,14 +80,14 @@ test('prints valid Prometheus text without duplicate samples for any names', asy
   );
 });
 
-test('[F28] sorts the snapshot and omits infinite values', () => {
+test('[F28] sorts the snapshot and omits infinite values', async () => {
   const snapshot = (...groups: Metrics[]): string => [...snapshotPieces(groups)].join('');
   assert.equal(snapshot({ b: 2, a: 1, c: NaN, d: Infinity }), '{"a":1,"b":2}');
   assert.equal(snapshot(), '{}');
   assert.equal(snapshot({ a: NaN }, {}), '{}');
   const twice = snapshot({ a: 1, b: 1 }, { a: 1, c: 1 });
   assert.deepEqual(JSON.parse(twice), { a: 1, b: 1, c: 1 }, 'a name in two groups does no harm');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(fc.string(), fc.double()),
       fc.iterator(fc.nat(4), { minLength: Infinity }),

@@ -94,8 +94,8 @@ test('sacct: a constraint or a name may contain the separator', () => {
   );
 });
 
-test('sacct: times are those of the calendar', () => {
-  fc.assert(
+test('sacct: times are those of the calendar', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 32 }), (seconds) => {
       const time = new Date(1000 * seconds).toISOString().slice(0, 19);
       const { tasks } = read(TRACE_FORMATS.sacct, ['JobID|Submit|ElapsedRaw|NCPUS', `1|${time}|5|1`]);

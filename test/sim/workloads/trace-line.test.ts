@@ -13,10 +13,10 @@ test('cells may be quoted and empty', () => {
   assert.deepEqual(cellsOf('5" disk,b', ','), ['5" disk', 'b']);
 });
 
-test('printed CSV cells are read back, and only line breaks inside a cell continue a row', () => {
+test('printed CSV cells are read back, and only line breaks inside a cell continue a row', async () => {
   const cell = fc.array(fc.constantFrom(...'ab1 ,;\t"\n李')).map((letters) => letters.join(''));
   const print = (text: string): string => (/^\w*$/.test(text) ? text : `"${text.replaceAll('"', '""')}"`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(cell, { minLength: 1 }), fc.constantFrom(',', ';', '\t'), (cells, separator) => {
       const row = cells.map(print).join(separator);
       assert.deepEqual(cellsOf(row, separator), cells);

@@ -44,9 +44,9 @@ test('the decimal separator is detected, given, or ambiguous', () => {
   assert.equal(read('1.5', ','), 'mixed');
 });
 
-test('numbers in any format are read correctly once the decimal separator is known', () => {
+test('numbers in any format are read correctly once the decimal separator is known', async () => {
   const styles = fc.constantFrom(['.', ','], [',', '.'], [',', ' '], ['.', ''], [',', '']);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e9), fc.nat(999), styles, (whole, thousandths, [decimal = '.', group = '']) => {
       const grouped = String(whole).replace(/(?<=\d)(?=(\d{3})+$)/g, group);
       const fraction = String(thousandths).padStart(3, '0');

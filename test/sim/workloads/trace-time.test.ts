@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { readDate, readDuration } from '../../../src/sim/workloads/model/trace-time.js';
 import fc from '../../property.js';
 
-test('a date is read in each notation', () => {
+test('a date is read in each notation', async () => {
   const texts = [
     '2026-03-14 15:09:00',
     '2026-03-14T15:09',
@@ -35,7 +35,7 @@ test('a date is read in each notation', () => {
   ]) {
     assert.equal(readDate(text, {}), 'none', text);
   }
-  fc.assert(fc.property(fc.nat(4e12), (ms) => readDate(new Date(ms).toISOString(), {}) === ms));
+  await fc.assert(fc.property(fc.nat(4e12), (ms) => readDate(new Date(ms).toISOString(), {}) === ms));
 });
 
 test('the order of day and month comes from an earlier date or an option, and is never guessed', () => {

@@ -75,7 +75,7 @@ export class PythonCluster {
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
     const next = async (): Promise<string> => {
       for (;;) {
-        const { done, value } = (await lines.next()) as IteratorResult<string, undefined>;
+        const { done, value } = await lines.next();
         if (done === true) throw new Error(`the Python program ended: ${await errors()}`);
         if (value.startsWith('=')) return value.slice(1);
       }

@@ -140,11 +140,11 @@ export async function startJournalServer({
   const position = new JournalPosition(() => openReplay(path, engine));
   await position.move({ event: 1 });
   const { transport } = await chooseTransport();
-  const handle = withSameOrigin(handlerOf(position, extent));
+  const handle = handlerOf(position, extent);
   const access = createAccess({ isClosed: !insecure });
-  const onExchange: ExchangeHandler = (exchange) => {
+  const onExchange = withSameOrigin((exchange) => {
     if (isPublicPath(exchange.request.path) || access.admitsPeer(exchange)) handle(exchange);
-  };
+  });
   const listener = await transport.listen({ host, port, trustsOwner: ({ isOperator }) => isOperator, onExchange });
   return {
     address: hostPort(host, listener.port),

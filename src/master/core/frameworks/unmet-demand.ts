@@ -94,11 +94,11 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 export function unmetText(
   { request, agents, most, room: capacity, lacksNear }: UnmetRequest,
   state: MasterState,
-  info: FrameworkInfo | null = null,
+  framework: FrameworkInfo | null = null,
 ): string {
   const allAgents = state.agents.size;
   if (allAgents === 0) return 'needs an agent, and none is registered';
-  if (agents === 0) return exclusionText(request, state, info);
+  if (agents === 0) return exclusionText(request, state, framework);
   const { resources, count, near } = request;
   const suitable = agents < allAgents ? 'suitable ' : '';
   if (near !== undefined && lacksNear) return `needs the attribute ${cutName(near)}, which no ${suitable}agent has`;
@@ -116,9 +116,11 @@ export function unmetText(
   return `needs ${count} tasks at the same time; ${where} can run ${capacity}`;
 }
 
-function exclusionText(request: DemandRequest, { agents }: MasterState, info: FrameworkInfo | null): string {
+function exclusionText(request: DemandRequest, { agents }: MasterState, framework: FrameworkInfo | null): string {
   const text = `has constraints that exclude ${agentsText(agents.size, agents.size)}${modelHint(request)}`;
-  const unconfined = isConfined(info, request) ? [...agents.values()].filter(({ confines }) => !confines).length : 0;
+  const unconfined = isConfined(framework, request)
+    ? [...agents.values()].filter(({ confines }) => !confines).length
+    : 0;
   if (unconfined === agents.size) return `needs an agent that runs as root: ${UNCONFINED_TEXT}`;
   return unconfined === 0 ? text : `${text} (${UNCONFINED_TEXT})`;
 }

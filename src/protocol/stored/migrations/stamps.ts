@@ -9,7 +9,8 @@ import type { Registry } from '../registry.js';
 /** Stands for all leaderships without an id. In place of a launch, the registry has their highest job number. */
 export const FORMER_LEADERSHIPS = 'former';
 
-const FORMER_LAUNCHES = { fromMs: Date.UTC(2020, 0), untilMs: Date.UTC(2030, 0) };
+/** The years 2020 to 2029. */
+const FORMER_LAUNCHES = { fromMs: 1_577_836_800_000, untilMs: 1_893_456_000_000 };
 
 /** Tasks without a stamp name the number of their job, so they give the same id. */
 export function formerJobId(number = 0): string {

@@ -28,7 +28,7 @@ function sentFrom(base: string, path: string): string[] {
   return entries.flatMap((entry) => (entry.kind === 'file' ? [entry.path] : [])).sort();
 }
 
-test('a named folder has the files that Git finds in it, from any working directory', { skip }, (t) => {
+test('a named folder has the files that Git finds in it, from any working directory', { skip }, async (t) => {
   const root = join(temporaryFolder(t), 'project');
   for (const name of FOLDERS) {
     fs.mkdirSync(join(root, name));
@@ -55,7 +55,7 @@ test('a named folder has the files that Git finds in it, from any working direct
     assert.deepEqual(sentFrom(base, relative(working, named) || '.'), expected.sort());
     assert.deepEqual(sentFrom(base, '.exrc'), [join(base, '.exrc')]);
   });
-  fc.assert(agrees, { numRuns: 150 });
+  await fc.assert(agrees, { numRuns: 150 });
 });
 
 test('the rules hold without Git, behind a link, and in a submodule', (t) => {

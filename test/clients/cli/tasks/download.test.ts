@@ -5,7 +5,6 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { archiveOf } from '../../../../src/agent/shell/folder-archive.js';
-import { MeteError } from '../../../../src/base/errors.js';
 import { MIB } from '../../../../src/base/size.js';
 import { download, DownloadReport, type Transfer } from '../../../../src/clients/cli/tasks/download.js';
 import { EMPTY_HEADER, formatTarHeader } from '../../../../src/containers/archive/tar-header.js';

@@ -31,7 +31,7 @@ test('lines longer than one read are complete', async () => {
   const lengths = fc.array(fc.nat(150_000), { maxLength: 5 });
   const text = lengths.map((all) => all.map((length) => 'x'.repeat(length)).join('\n'));
   await fc.assert(
-    fc.asyncProperty(text, fc.integer({ min: 1, max: 6 }), async (whole, lines) => {
+    fc.property(text, fc.integer({ min: 1, max: 6 }), async (whole, lines) => {
       const isEnded = whole.endsWith('\n');
       const all = (isEnded ? whole.slice(0, -1) : whole).split('\n');
       assert.equal(await tailOf(whole, lines), all.slice(-lines).join('\n') + (isEnded ? '\n' : ''));

@@ -20,10 +20,10 @@ function read(bytes: Buffer): HistoryRecord[] {
   return records;
 }
 
-test('reads records as they were written, with any texts', () => {
+test('reads records as they were written, with any texts', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a"\\\n\0\xffä語😀\ufeff'), maxLength: 20 });
   const any = fc.record({ id: text, name: text, message: text, job: text, isLost: fc.boolean(), tasks: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(any, { maxLength: 5 }), (all) => {
       const records = all.map(({ id, job, ...more }) => record(id, { ...more, owner: owner(job) }));
       assert.deepEqual(read(bytesOf(records)), records);

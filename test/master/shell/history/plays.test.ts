@@ -162,7 +162,7 @@ test('every task and every second counts once, through crashes and partitions', 
   const numRuns = Number(process.env['METE_HISTORY_PLAYS'] ?? 25);
   const script = fc.array(step, { size: 'medium', maxLength: 40 });
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), script, async (isPartitionAware, steps) => {
+    fc.property(fc.boolean(), script, async (isPartitionAware, steps) => {
       const play = new Play(isPartitionAware);
       try {
         for (const [name, isOdd, isChecked] of steps) {

@@ -186,7 +186,10 @@ test('the size stays bounded, and totals have the sums of their tasks for any wh
   const owners = ['a', 'b', 'c'].map((job) => owner(job));
   const length = fc.oneof(fc.nat(60_000), fc.constantFrom(0, HOUR, 2 * HOUR), fc.nat(5 * HOUR));
   const all: HistoryRecord[] = [];
-  for (const [ms, kind, cpus] of fc.sample(fc.tuple(length, fc.nat(11), fc.nat(4000)), { seed: 1, numRuns: 7200 })) {
+  for (const [ms, kind, cpus] of await fc.sample(fc.tuple(length, fc.nat(11), fc.nat(4000)), {
+    seed: 1,
+    numRuns: 7200,
+  })) {
     nowMs += 5000;
     const state = kind < 3 ? 'TASK_FAILED' : 'TASK_FINISHED';
     const more = { startMs: nowMs - ms, endMs: nowMs, owner: owners[kind % 3]!, amounts: new Map([['cpus', cpus]]) };

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { isatty } from 'node:tty';
 import { invalid } from '../../../../base/errors.js';
+import { atMost } from '../../../../base/wait.js';
 import type { CommandContext } from '../../context.js';
 import type { PackedFile } from '../detached/package.js';
 import { packed } from './local-files.js';
@@ -37,10 +38,9 @@ export interface InputOptions {
   readonly directory: () => string;
 }
 
-async function isSilentFor(first: Promise<unknown>, ms: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const silence = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, ms, true)));
-  return Promise.race([first.then(() => false), silence]).finally(() => clearTimeout(timer));
+function isSilentFor(first: Promise<unknown>, ms: number): Promise<boolean> {
+  const hasSpoken = first.then(() => false);
+  return atMost(ms, hasSpoken, true);
 }
 
 /** Waits for the first data of standard input, or its end. Throws MeteError INVALID_ARGUMENT if a pipe stays silent. */
