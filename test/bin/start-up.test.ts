@@ -34,8 +34,8 @@ async function loadedBy(...args: string[]): Promise<{ builtIn: string[]; files: 
 const SLOW = /undici|esm\/module_job|^tls$|^https$|^child_process$/;
 
 for (const [args, unused, most] of [
-  [['agents'], /^crypto$/, 60],
-  [['run', '--', 'true'], /^$/, 90],
+  [['agents'], /^crypto$/, 55],
+  [['run', '--', 'true'], /^$/, 80],
 ] as const) {
   test(`mete ${args.join(' ')} loads one bundle and few modules of Node, and caches its bytecode`, async (t) => {
     const { builtIn, files } = await loadedBy(...args);
@@ -45,7 +45,7 @@ for (const [args, unused, most] of [
       [],
     );
     // Other versions of Node divide their modules differently.
-    if (process.version.startsWith('v20.')) assert.ok(builtIn.length <= most, builtIn.join(' '));
+    if (process.version.startsWith('v26.')) assert.ok(builtIn.length <= most, builtIn.join(' '));
     assert.deepEqual(
       files.map((path) => path.replace(/.*\//, '')).filter((name) => name !== 'package.json'),
       ['recorder.cjs', 'mete.js', 'start.cjs'],

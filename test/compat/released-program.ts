@@ -57,7 +57,7 @@ export async function releasedProgram(commit: string): Promise<Released> {
 async function compile(source: string): Promise<void> {
   const entryPoints = await glob(['src/**/*.ts', 'bench/**/*.ts'], { cwd: source });
   const dist = join(source, 'dist');
-  await build({ absWorkingDir: source, entryPoints, outbase: '.', outdir: dist, format: 'esm', target: 'node20' });
+  await build({ absWorkingDir: source, entryPoints, outbase: '.', outdir: dist, format: 'esm', target: 'node22' });
   mkdirSync(join(dist, 'bin'));
   writeFileSync(join(dist, 'index.js'), "export * from './src/index.js';\n");
   writeFileSync(join(dist, 'bin', 'mete.js'), PROGRAM);

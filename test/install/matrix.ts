@@ -28,8 +28,6 @@ const PACKAGE = process.env['METE_INSTALL_PACKAGE'] ?? '';
 const ONLY = process.env['METE_INSTALL_ONLY'];
 const MAX_MB = 65;
 const NODE = process.execPath;
-/** Makes a current Node load modules as those before 20.19 and 22.12 do. */
-const AS_OLD_NODE = ['--no-experimental-require-module'].filter(() => 'require_module' in process.features);
 
 function quick(name: string, run: (t: TestContext) => unknown): void {
   if (!name.includes(ONLY ?? '')) return;
@@ -118,12 +116,12 @@ quick('the library, daemons and executors load the packages that the project has
 quick('an ES module', (t) => assertTours(installed(t), [NODE], ['tour.mjs']));
 
 quick('CommonJS, where it cannot require ES modules', (t) => {
-  assertTours(installed(t), [NODE, ...AS_OLD_NODE], ['tour.cjs']);
+  assertTours(installed(t), [NODE, '--no-experimental-require-module'], ['tour.cjs']);
 });
 
 quick('CommonJS, where it can require ES modules: require and import give the same classes', (t) => {
   const code = "import('mete').then(({ MeteError }) => console.log(MeteError === require('mete').MeteError))";
-  assert.equal(installed(t).run([NODE, '--eval', code]).stdout, `${AS_OLD_NODE.length > 0}\n`);
+  assert.equal(installed(t).run([NODE, '--eval', code]).stdout, 'true\n');
 });
 
 for (const [name, check] of Object.entries(TYPE_CHECKS)) quick(`types: ${name}`, (t) => check(installed(t)));
@@ -239,7 +237,7 @@ slow('Jest', (t) => {
 
 for (const [name, check] of Object.entries(TOOL_CHECKS)) slow(`functions with ${name}`, (t) => check(installed(t)));
 
-for (const version of ['20.19.0', '22.11.0', '24.21.0', '26.15.1']) {
+for (const version of ['22.18.0', '24.21.0']) {
   slow(`Node ${version}`, (t) => {
     assertTours(installed(t), [tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node')]);
   });
@@ -250,11 +248,7 @@ const GIT = `git+${pathToFileURL(ROOT).href}`;
 
 slow('git URL with npm', (t) => assertTours(install(t, ['npm', 'install', GIT]), [NODE]));
 
-/** npm 12 does not run on Node 20. */
-const npm12 = (): string[] => [
-  tool(`node-${process.platform}-${process.arch}@24.21.0`, 'bin/node'),
-  tool('npm@12.2.3', 'bin/npm-cli.js'),
-];
+const npm12 = (): string[] => [NODE, tool('npm@12.2.3', 'bin/npm-cli.js')];
 
 slow('git URL with npm 12, as documented', async (t) => {
   const page = readFileSync(join(ROOT, 'docs/node/install.md'), 'utf8');

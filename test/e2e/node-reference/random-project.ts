@@ -29,9 +29,6 @@ export interface RandomProject {
   readonly links: Record<string, string>;
 }
 
-/** Node 20.19 and 22.12 can `require` ES modules, and recognise them without `type`. */
-const IS_MODERN = Reflect.get(process.features, 'require_module') === true;
-
 const DECOY = "module.exports = { id: 'decoy' };";
 
 /** `show` describes what a load gives. Named exports of CommonJS that Node misses are no difference that counts. */
@@ -93,7 +90,7 @@ class Generator {
 
     const type = this.types.get(scope);
     if (format === 'cjs') return type === 'module' ? '.cjs' : this.pick(['.js', '.js', '.cjs']);
-    return type === 'module' || (type === undefined && IS_MODERN) ? this.pick(['.js', '.js', '.mjs']) : '.mjs';
+    return type === 'module' || type === undefined ? this.pick(['.js', '.js', '.mjs']) : '.mjs';
   }
 
   private nextId(): string {
@@ -156,7 +153,7 @@ class Generator {
       main === './index.js' ? { module: './decoy.js' } : { main },
       { main: './decoy.js', exports: main },
       { exports: { '.': { module: './decoy.js', browser: './decoy.js', import: main, require: main } } },
-      { exports: IS_MODERN ? { 'module-sync': main, default: './decoy.js' } : { node: main } },
+      { exports: { 'module-sync': main, default: './decoy.js' } },
     ]);
 
     const manifest = { name, type: this.types.get(scope), sideEffects: this.pickSideEffects(), ...fields };
@@ -181,7 +178,7 @@ class Generator {
     const place = this.pick(['own', 'own', 'mapped', 'installed', 'installed', 'linked', 'global']);
     if (place === 'mapped') return this.mappedFile(format);
 
-    const canRequire = outer === 'cjs' && (format === 'cjs' || IS_MODERN);
+    const canRequire = outer === 'cjs';
     return place === 'own' || (place === 'global' && !canRequire)
       ? this.ownFile(format, '')
       : this.package(format, place);
@@ -210,8 +207,7 @@ class Generator {
     const isJson = child.format === 'json';
     const json = "{ type: 'json' }";
 
-    const mustImport = parent.format === 'cjs' && child.format === 'esm' && !IS_MODERN;
-    if (imported !== null && (mustImport || this.pick([true, false, false, false, false]))) {
+    if (imported !== null && this.pick([true, false, false, false, false])) {
       const load = `await import('${imported}'${isJson ? `, { with: ${json} }` : ''})`;
       parent.loads.push(child.format === 'esm' ? `await deep(${load})` : `await deep((${load}).default)`);
     } else if (parent.format === 'cjs') {

@@ -97,12 +97,10 @@ const ONLY_ON_AGENTS: Record<string, [code: string, result: unknown]> = {
   ],
 };
 
-// Since Node 20.19, an ES module needs no `type`.
-if (Reflect.get(process.features, 'require_module') === true) {
-  EQUAL['default.js'] = "import all from 'compiled'; export const work = () => [all.named, all.default()];";
-  ONLY_ON_AGENTS['called.js'] = ["import make from 'compiled'; export const work = () => make();", 'default'];
-  ONLY_ON_AGENTS['member.js'] = ["import make from 'compiled'; export const work = () => make.only.length;", 4];
-}
+// An ES module needs no `type`.
+EQUAL['default.js'] = "import all from 'compiled'; export const work = () => [all.named, all.default()];";
+ONLY_ON_AGENTS['called.js'] = ["import make from 'compiled'; export const work = () => make();", 'default'];
+ONLY_ON_AGENTS['member.js'] = ["import make from 'compiled'; export const work = () => make.only.length;", 4];
 
 let project: Project;
 let all: Record<string, Compared>;

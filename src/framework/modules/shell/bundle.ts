@@ -154,7 +154,7 @@ export async function writeBundle(
 async function prepareDriver(
   sandbox: string,
   file: string,
-  { packages, onDemand, code }: Bundled,
+  { packages, onDemand }: Bundled,
   stored: StoredProject | undefined,
 ): Promise<void> {
   const ownFolder = join(sandbox, OWN_FOLDER);
@@ -172,7 +172,7 @@ async function prepareDriver(
 
   const index = { ...onDemand.index, names: [] };
   for (const { name, content } of await hookEntries({ index })) await writeFile(join(settings.root, name), content!);
-  useHooks(settings, file, bodyOf(code));
+  useHooks(settings);
 }
 
 /** The hooks are CommonJS, for `--require`. `--import` would change how Node loads a program, and old versions reject it. */

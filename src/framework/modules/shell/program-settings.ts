@@ -66,8 +66,7 @@ const GIVEN_CONDITIONS = givenConditions();
 
 /** The export conditions of this process, besides `node`, `import`, `require` and `default`. */
 export function exportConditions(): string[] {
-  const { require_module: requiresModules } = process.features as { readonly require_module?: boolean };
-  return ['node-addons', ...(requiresModules === true ? ['module-sync'] : []), ...GIVEN_CONDITIONS];
+  return ['node-addons', ...(process.features.require_module ? ['module-sync'] : []), ...GIVEN_CONDITIONS];
 }
 
 export function conditionFlags(): string[] {

@@ -160,7 +160,7 @@ export async function loadCode(
 
     const settings = { ...places, ...ownSettings(root), address, project };
     if (project !== undefined || address !== undefined) guardProject(settings, owner);
-    if (address !== undefined) useHooks(settings, written, Buffer.from(bytes!).toString());
+    if (address !== undefined) useHooks(settings);
     return [placed, written];
   });
 

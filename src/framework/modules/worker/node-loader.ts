@@ -15,16 +15,14 @@ interface ResolveOptions {
   readonly paths?: readonly string[];
 }
 
-type Resolve = (request: string, context: ImportContext) => Resolved | Promise<Resolved>;
-export type ResolveHook = (request: string, context: ImportContext, next: Resolve) => Resolved | Promise<Resolved>;
+type Resolve = (request: string, context: ImportContext) => Resolved;
+export type ResolveHook = (request: string, context: ImportContext, next: Resolve) => Resolved;
 
-/** Older versions of Node lack the functions for hooks, and no hook of theirs sees a `require.resolve`. */
+/** The hooks of `registerHooks` do not see a `require.resolve` in every version of Node, so mete also wraps these. */
 export interface Loader {
   _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: ResolveOptions) => string;
   _load: (request: string, parent?: Module | null, ...more: unknown[]) => unknown;
   _nodeModulePaths(folder: string): string[];
   readonly globalPaths: readonly string[];
-  prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };
-  register?(url: string): void;
   registerHooks?(hooks: { resolve: ResolveHook }): void;
 }

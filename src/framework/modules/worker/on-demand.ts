@@ -24,7 +24,7 @@ export function hooksUrl(root: string): string {
 }
 
 /** A module that has the default export of package-hooks.ts as `own`. */
-export function moduleWith(root: string, code: string): URL {
+function moduleWith(root: string, code: string): URL {
   const text = `import hooks from ${JSON.stringify(hooksUrl(root))}; const own = hooks.default; ${code}`;
   return new URL(`data:text/javascript,${encodeURIComponent(text)}`);
 }

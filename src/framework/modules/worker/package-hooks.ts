@@ -4,23 +4,20 @@
  * The bundle of this file lies beside `node_modules` in the sandbox. A thread that installs the hooks passes
  * them on to its own threads and forks.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import Module, { isBuiltin, syncBuiltinESMExports } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads from 'node:worker_threads';
 import { pathIn } from './change-arguments.js';
 import { hookFiles } from './file-hooks.js';
-import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
-import { download, hooksUrl, moduleWith, OnDemand } from './on-demand.js';
+import { download, hooksUrl, OnDemand } from './on-demand.js';
 import { guardProject } from './project-guard.js';
 import { withRealPaths } from './real-paths.js';
 import { type ThreadSettings, packageNameOf } from './sent-code.js';
 import { SentCopies } from './sent-copies.js';
-import { ENTRY, hookStarts } from './start-hooks.js';
-
-type Script = readonly [file: string, code: string];
+import { hookStarts } from './start-hooks.js';
 
 const loader = Module as unknown as Loader;
 const PATH_REQUEST = /^(?:\.{0,2}\/|\.\.?$|file:)/;
@@ -50,13 +47,8 @@ function importedCopy(copies: SentCopies, request: string, parentURL: string): s
   return found === null || found === path ? request : pathToFileURL(found).href + url.search + url.hash;
 }
 
-/** Node's thread for `register` passes only the settings. */
-function importHook(
-  settings: ThreadSettings,
-  demand = new OnDemand(settings),
-  copies = new SentCopies(demand, guardProject(settings).files),
-): ResolveHook {
-  const { root } = settings;
+function importHook(demand: OnDemand, copies: SentCopies): ResolveHook {
+  const { root } = demand.settings;
 
   return (request, context, next) => {
     const { parentURL = '', conditions = [] } = context;
@@ -123,48 +115,13 @@ function hookRequire(demand: OnDemand, copies: SentCopies): void {
   };
 }
 
-/** Whether a file has a package in an installation of the user, as on a shared file system. */
-function isInstalled(root: string, request: string, file: string): boolean {
-  const name = packageNameOf(request);
-  return name !== null && !file.startsWith(dirname(root)) && hasPackage(loader._nodeModulePaths(dirname(file)), name);
-}
+let isInstalled = false;
 
-/** The main script of a thread or fork; null if it is unknown. */
-function mainScript(): Script | null {
-  const entry = threads.isMainThread ? process.argv[1] : threads.getEnvironmentData(ENTRY);
-  if (typeof entry !== 'string' || entry.startsWith('data:')) return null;
+function install(settings: ThreadSettings): void {
+  // Node's own thread for a program's `register` also runs preloads.
+  if (isInstalled || (!threads.isMainThread && threads.parentPort === null)) return;
+  isInstalled = true;
 
-  try {
-    const file = loader._resolveFilename(entry.startsWith('file:') ? fileURLToPath(entry) : resolve(entry));
-    return [file, readFileSync(file, 'utf8')];
-  } catch {
-    return threads.isMainThread ? null : [resolve('[eval]'), entry];
-  }
-}
-
-/** `register` starts another thread, so it waits for the first script that needs it. The result takes main scripts. */
-function registerWhenNeeded(settings: ThreadSettings): (main: Script | null) => void {
-  const { root } = settings;
-  const hook = moduleWith(root, `export const resolve = own.importHook(${JSON.stringify(settings)});`).href;
-  const needsHook = (request: string, importer: string): boolean => !isInstalled(root, request, importer);
-
-  let isRegistered = false;
-  const check = (script: Script | null): void => {
-    if (isRegistered || (script !== null && !withRealPaths(() => mayImportPackage(...script, needsHook)))) return;
-
-    isRegistered = true;
-    loader.register?.(hook);
-  };
-
-  const compile = loader.prototype._compile;
-  loader.prototype._compile = function (code, file, ...more) {
-    check([file, code]);
-    return compile.call(this, code, file, ...more);
-  };
-  return check;
-}
-
-function installHooks(settings: ThreadSettings): (main: Script | null) => void {
   const demand = new OnDemand(settings);
   const guard = guardProject(settings);
   const copies = new SentCopies(demand, guard.files);
@@ -174,21 +131,8 @@ function installHooks(settings: ThreadSettings): (main: Script | null) => void {
   hookStarts(demand, copies);
   syncBuiltinESMExports();
 
-  if (loader.registerHooks === undefined) return registerWhenNeeded(settings);
-
-  loader.registerHooks({ resolve: importHook(settings, demand, copies) });
-  return () => undefined;
+  // A fork may run an older Node than mete.
+  loader.registerHooks?.({ resolve: importHook(demand, copies) });
 }
 
-let beforeScript: ((main: Script | null) => void) | undefined;
-
-/** The thread of a call passes each of its bundles. Its threads and forks pass none. */
-function install(settings: ThreadSettings, bundle?: Script): void {
-  // Node's own thread for `register` also runs preloads.
-  if (!threads.isMainThread && threads.parentPort === null) return;
-
-  beforeScript ??= installHooks(settings);
-  beforeScript(bundle ?? mainScript());
-}
-
-export default { install, download, importHook };
+export default { install, download };

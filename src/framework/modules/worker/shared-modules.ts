@@ -53,7 +53,6 @@ function facadeOf(url: string, place: string): string {
   return `export * from ${file}; ${ofDefault} process.stderr.write(${JSON.stringify(warning)});`;
 }
 
-/** Another thread may get this function as text, so it uses no outer names. */
 function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
   return (request, context, next) => {
     const { parentURL = '', conditions = [] } = context;
@@ -64,8 +63,7 @@ function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
     if (url !== undefined) return { url, shortCircuit: true };
 
     const found = next(request, context);
-    if ('url' in found) return { ...found, url: facades[found.url] ?? found.url };
-    return found.then((one) => ({ ...one, url: facades[one.url] ?? one.url }));
+    return { ...found, url: facades[found.url] ?? found.url };
   };
 }
 
@@ -77,9 +75,7 @@ function hookFacades(placesOf: PlacesOf): void {
     for (const path of pathsOf(inPackages)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, path));
   }
 
-  const loader = Module as unknown as Loader;
-  if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: facadeHook(facades) });
-  else loader.register?.(dataUrl(`export const resolve = (${String(facadeHook)})(${JSON.stringify(facades)});`));
+  (Module as unknown as Loader).registerHooks!({ resolve: facadeHook(facades) });
 }
 
 /** Defines the functions that the code of own-code.ts calls. */
@@ -99,7 +95,7 @@ export function shareModules(placesOf: PlacesOf, hasLinkedPackages: boolean): vo
     for (const name of assigned) if (Object.hasOwn(namespace, name)) variables.add(name);
   };
 
-  // A hook may cost a thread, so it waits for the first import that may lead to one of the user's files.
+  // A hook slows every later import, so it waits for the first import that may lead to one of the user's files.
   const meteBeforeImport = (request: unknown): void => {
     const mayLoadOwn = hasLinkedPackages || /^(?:[./]|file:)/.test(String(request));
     if (unhooked.length > 0 && mayLoadOwn) hookFacades(placesOf);

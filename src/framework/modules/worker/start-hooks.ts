@@ -10,9 +10,6 @@ import type { OnDemand } from './on-demand.js';
 import { withRealPaths } from './real-paths.js';
 import type { SentCopies } from './sent-copies.js';
 
-/** The key under which a thread finds its first argument of `new Worker`: a path, a URL or code. */
-export const ENTRY = 'mete.entry';
-
 const EXTENSION = /(?:\/index)?\.js$/;
 /** What precedes a path in an argument or a line for a shell, and the characters that end it. */
 const PATH_START = String.raw`(?<=^|[\s'"=<>]|file://)`;
@@ -138,7 +135,6 @@ function hookThreads(starts: Starts): void {
       const start = (more: WorkerOptions): object =>
         Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
 
-      threads.setEnvironmentData(ENTRY, String(file));
       try {
         return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
       } catch (error) {

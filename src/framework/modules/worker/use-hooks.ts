@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { HOOKS_FILE, type ThreadSettings } from './sent-code.js';
 
 interface Hooks {
-  install(settings: ThreadSettings, bundle: readonly [file: string, code: string]): void;
+  install(settings: ThreadSettings): void;
 }
 
 const THREAD = randomUUID();
@@ -17,8 +17,8 @@ export function ownSettings(root: string): Pick<ThreadSettings, 'root' | 'starte
   return { root, startedMs, preload: join(root, `preload-${THREAD}.cjs`), faultsFile: join(root, `faults-${THREAD}`) };
 }
 
-/** Call it before a bundle is imported from its `file`. */
-export function useHooks(settings: ThreadSettings, file: string, code: string): void {
+/** Call it before a bundle is imported. */
+export function useHooks(settings: ThreadSettings): void {
   const { preload } = settings;
   const install = `require('./${HOOKS_FILE}').default.install(${JSON.stringify(settings)})`;
 
@@ -28,5 +28,5 @@ export function useHooks(settings: ThreadSettings, file: string, code: string): 
   renameSync(partial, preload);
 
   const loaded = createRequire(preload)(`./${HOOKS_FILE}`) as { default: Hooks };
-  loaded.default.install(settings, [file, code]);
+  loaded.default.install(settings);
 }
