@@ -145,7 +145,6 @@ test('agents get lists that decide as the teams do, and printed ACLs read back t
       assert.deepEqual(readAcls(aclsToJson(acls)), acls);
 
       const sent = accessForAgent(state);
-      assert.doesNotMatch(sent.acls!, /teams|operators|share_roles|_jobs/);
       assert.doesNotMatch(sent.fullAcls!, /teams|operators/);
       const ofAgent = createAuthorizer(readAcls(JSON.parse(sent.fullAcls!)));
       for (const action of ALL_ACTIONS)

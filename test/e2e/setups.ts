@@ -87,7 +87,8 @@ export async function prepareSite(ground: Ground, setup: Setup, masterFlags: rea
   const acls = readFileSync(join(ROOT, 'docs/examples', setup.acls ?? 'acls.json'), 'utf8');
   writeFileSync(join(etc, 'acls.json'), acls.replace('["a1", "a2"]', '["m2", "m3"]'));
   const config = join(etc, 'master.json');
-  writeFileSync(config, JSON.stringify({ ...(JSON.parse(readFileSync(config, 'utf8')) as object), acls: 'acls.json' }));
+  const settings = JSON.parse(readFileSync(config, 'utf8')) as object;
+  writeFileSync(config, JSON.stringify({ ...settings, operators: undefined, acls: 'acls.json' }));
   const { uid, gid } = findUser(SERVICE_ACCOUNT);
   const given = masterFlags.filter((flag) => flag.startsWith(ground.directory) && existsSync(flag));
   for (const path of [etc, ...readdirSync(etc).map((name) => join(etc, name)), ...given]) chownSync(path, uid, gid);

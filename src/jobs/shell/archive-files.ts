@@ -8,9 +8,9 @@ import { MIB } from '../../base/size.js';
 import type { HistorySettings } from '../../master/shell/history/history.js';
 import { Slices } from '../../master/shell/history/scan.js';
 import { asBuffer, FileThread } from '../../platform/system/file-thread.js';
-import type { JobRecord } from '../../protocol/job-records.js';
+import { migrateFacts } from '../../protocol/stored/migrations/job-archive.js';
 import { type ArchivedFacts, hashesOf, hashOfKey, type LatestJobs, type ListedJob } from './archive-keys.js';
-import { allowsNumbers, type JobFacts, type JobFilter, matches } from './job-filter.js';
+import { allowsNumbers, type JobFilter, matches } from './job-filter.js';
 
 /** The archive takes this part of the size of the history, in addition. Whole files are dropped. */
 const SIZE_PART = 1 / 4;
@@ -48,19 +48,12 @@ function extend(bounds: Bounds, job: ListedJob): void {
   bounds.ended = Math.max(bounds.ended, ended ?? 0);
 }
 
-/** Masters before 0.3.0 did not record why a job has left the registry. `mete delete` stops a job first. */
-function completed(facts: JobFacts, json: string): ArchivedFacts {
-  const { name, state } = JSON.parse(json) as JobRecord;
-  return { ...facts, jobName: name, isDeleted: state === 'STOPPED' };
-}
-
 /** Null if the line is not complete. */
 function jobIn(line: string): ListedJob | null {
   const [head = '', json = '', rest] = line.split('\t', 3);
   if (rest !== undefined || !json.endsWith(']}') || json.includes('\0')) return null;
   try {
-    const facts = JSON.parse(head) as ArchivedFacts;
-    return { facts: facts.jobName === undefined ? completed(facts, json) : facts, json };
+    return { facts: migrateFacts(JSON.parse(head) as ArchivedFacts, json), json };
   } catch {
     return null;
   }

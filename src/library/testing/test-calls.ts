@@ -119,7 +119,7 @@ class TestLink implements LeaseLink {
   }
 }
 
-/** Tests of earlier releases may rely on what a real cluster refuses, so that is no error. */
+/** The tests of users may rely on what a real cluster refuses (docs/node/testing.md), so that is no error. */
 function warnOfRefusal({ message }: Error, onLog: TestConnectOptions['onLog']): void {
   const text = `a real cluster would refuse this call: ${message}`;
   if (onLog === undefined) process.emitWarning(text, 'MeteWarning');

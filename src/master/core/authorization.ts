@@ -35,44 +35,20 @@ import { frameworkRoles } from './validation/index.js';
 import { printResourceList } from './validation/print-resources.js';
 import { printSet, type Refusal } from './validation/refusal.js';
 
-interface AclTexts {
-  readonly acls?: string;
-  readonly fullAcls?: string;
-}
-
-const texts = new WeakMap<Acls, AclTexts>();
-
-/**
- * Serializes the ACLs for agents, replacing each team (a named group of principals) by its members.
- * - `acls` omits the newer ACL types, which agents before 0.2.0 would reject.
- * - `fullAcls` has all types. It is present only for `read_jobs` or `share_roles` rules, or those of members.
- */
-function textsOf(written: Acls): AclTexts {
-  if (written.members !== undefined) return { fullAcls: JSON.stringify(aclsToJson(written)) };
-
-  const acls = asLists(written);
-  const {
-    set_priorities: _priorities,
-    manage_jobs: _jobs,
-    read_jobs: read,
-    share_roles: shared,
-    ...lists
-  } = acls.lists;
-  const released = { acls: JSON.stringify(aclsToJson({ ...acls, lists })) };
-  return (read ?? shared) === undefined ? released : { ...released, fullAcls: JSON.stringify(aclsToJson(acls)) };
-}
+/** Agents do not know teams, so each is replaced by its principals. */
+const textOf = cached((acls: Acls): string =>
+  JSON.stringify(aclsToJson(acls.members === undefined ? asLists(acls) : acls)),
+);
 
 /** The ACLs and revoked certificates to send to an agent, since agents enforce them too. */
-export function accessForAgent({ authorizer, revokedCertificates }: MasterState): AclTexts & {
+export function accessForAgent({ authorizer, revokedCertificates }: MasterState): {
+  readonly fullAcls?: string;
   readonly revoked?: string[];
 } {
-  const revoked = revokedCertificates.size === 0 ? {} : { revoked: [...revokedCertificates] };
-  if (authorizer === null) return revoked;
-
-  const { acls } = authorizer;
-  const known = texts.get(acls) ?? textsOf(acls);
-  texts.set(acls, known);
-  return { ...known, ...revoked };
+  return {
+    ...(authorizer === null ? {} : { fullAcls: textOf(authorizer.acls) }),
+    ...(revokedCertificates.size === 0 ? {} : { revoked: [...revokedCertificates] }),
+  };
 }
 
 /** A required permission; `object` is absent for actions without an object. */

@@ -22,13 +22,10 @@ import { explainTls } from '../tls/tls-errors.js';
 import { contextOptions, peersOf, type TlsIdentity, type TlsMaterial } from '../tls/tls.js';
 import type { Connections } from './connections.js';
 import { answerRaw, remoteOf, splitTarget } from './exchange-text.js';
-import { LINK_PATH, type ListenOptions, NATIVE_HEADER } from './transport.js';
+import type { ListenOptions } from './transport.js';
 
 /** Type of the first record of a TLS connection (RFC 8446, 5.1). */
 const HANDSHAKE = 0x16;
-
-/** Clients of earlier versions ask in clear text for a second port with TLS. There is none. */
-const PORT_QUERY = `GET ${LINK_PATH} HTTP/1.1\r\n${NATIVE_HEADER}: with`;
 
 const NEEDS_TLS = 'This port uses TLS: write https://, or use a client with TLS';
 const NO_CERTIFICATE: Refusal = {
@@ -180,7 +177,7 @@ export class TlsPort {
       if (first === null) return void socket.destroy();
       socket.unshift(first);
       if (first[0] === HANDSHAKE) this.startTls(socket);
-      else this.clearText(socket, first);
+      else this.clearText(socket);
     });
   }
 
@@ -219,8 +216,7 @@ export class TlsPort {
     this.accept(socket);
   }
 
-  private clearText(socket: Socket, first: Buffer): void {
-    if (first.toString('latin1', 0, PORT_QUERY.length) === PORT_QUERY) return answerRaw(socket, 421, '');
+  private clearText(socket: Socket): void {
     const { tls, localPaths } = this.options;
     const local = localPaths !== undefined && isLocalConnection(socket);
     const refusal = tls.supportsDowngrade ? null : { status: 400, text: NEEDS_TLS };

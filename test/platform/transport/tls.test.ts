@@ -13,13 +13,7 @@ import { MeteError } from '../../../src/base/errors.js';
 import type { Purpose } from '../../../src/base/peer-certificate.js';
 import { revocationList } from '../../../src/platform/tls/certificates.js';
 import { Tls, type TlsIdentity } from '../../../src/platform/tls/tls.js';
-import {
-  LINK_PATH,
-  type ListenOptions,
-  NATIVE_HEADER,
-  type Transport,
-  withTls,
-} from '../../../src/platform/transport/transport.js';
+import { LINK_PATH, type ListenOptions, type Transport, withTls } from '../../../src/platform/transport/transport.js';
 import { until } from '../../wait.js';
 import { TestAuthority, testAuthority } from '../tls/certs.js';
 import { connected, HOST, listening, rawSocket, REAL, restOf } from './fixtures.js';
@@ -276,18 +270,6 @@ for (const transport of REAL) {
     assert.match((await restOf(socket)).toString(), /^HTTP\/1\.1 408 /);
   });
 }
-
-test('[B95] a client of an earlier version finds no second port with TLS, and uses the first one', async (t) => {
-  const authority = testAuthority(t);
-  const { listener, url, refusals } = await server(t, REAL[0]!, authority.tls('master'));
-  const socket = await rawSocket(t, listener.port);
-  socket.write(`GET /link HTTP/1.1\r\n${NATIVE_HEADER}: with-certificate\r\nHost: x\r\n\r\n`);
-  const answer = (await restOf(socket)).toString();
-  assert.match(answer, /^HTTP\/1\.1 421 /);
-  assert.ok(!answer.includes(NATIVE_HEADER));
-  await connected(withTls(REAL[0]!, authority.tls('client')), url);
-  assert.deepEqual(refusals, []);
-});
 
 test('a connection is reported before its handshake, so that a busy master accepts the next one', async (t) => {
   let count = 0;

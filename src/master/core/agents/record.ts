@@ -30,9 +30,8 @@ export function volumesOn({ identities }: MasterState, id: AgentId): readonly Ag
 }
 
 /**
- * Whether this identity (an agent's identity token and volumes) belongs in the registry. Storing one prevents a
- * downgrade to a master before 0.4.0, which cannot read it. So it is stored only if the agent has volumes, where a
- * mix-up of agents puts data at risk.
+ * Whether this identity (an agent's identity token and volumes) belongs in the registry. It is stored only if the agent
+ * has volumes, where a mix-up of agents puts data at risk.
  */
 function isStored(identity: AgentIdentity | undefined): boolean {
   return identity?.token !== undefined && identity.volumes.length > 0;
