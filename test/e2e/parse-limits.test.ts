@@ -95,7 +95,7 @@ test('commands refuse deep and crowded files', async (t) => {
     'apply --master 127.0.0.1:1 input.json',
     'apply --master 127.0.0.1:1 input.yaml',
     'master --ip 127.0.0.1 --port 0 --config input.json',
-    'master --ip 127.0.0.1 --port 0 --credentials input.json',
+    'master --ip 127.0.0.1 --port 0 --credentials input.json --operators ops',
     'permissions alice --acls input.json',
     'registry restore input.json --work-dir master',
     'load compare input.json input.json',

@@ -2,6 +2,7 @@
  * Requests through the proxy that the environment names, as curl, Docker and Go do: `https_proxy`, `http_proxy`,
  * `all_proxy` and `no_proxy`, also in upper case. Node supports that itself only since version 24.5.
  */
+import { once } from 'node:events';
 import { type Agent, request as httpRequest, type OutgoingHttpHeaders, type RequestOptions } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { BlockList, isIP, isIPv6 } from 'node:net';
@@ -84,9 +85,17 @@ class TunnelAgent extends HttpsAgent {
     const headers = { host: path, ...authorizationOf(this.proxy) };
     const request = httpRequest({ ...addressOf(this.proxy), method: 'CONNECT', path, headers, agent: false });
     request.once('connect', ({ statusCode }, socket) => {
-      if (statusCode === 200) return connected?.(null, connectTls({ ...options, socket }));
-      socket.destroy();
-      fail(`responded with status ${statusCode} to CONNECT ${path}`);
+      if (statusCode !== 200) {
+        socket.destroy();
+        return fail(`responded with status ${statusCode} to CONNECT ${path}`);
+      }
+
+      // Node drops a socket that has unread bytes when a request gets it, as it may during the handshake.
+      const secure = connectTls({ ...options, socket });
+      once(secure, 'secureConnect').then(
+        () => connected?.(null, secure),
+        (error: unknown) => connected?.(error as Error, secure),
+      );
     });
     request.once('error', ({ message }) => fail(`failed: ${message}`));
     request.end();

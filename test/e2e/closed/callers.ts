@@ -50,7 +50,11 @@ async function socketOf({ uid = 0, isRemote, tls }: Caller, server: string): Pro
   process.seteuid!(uid);
   const socket = connect({ ...place, localAddress: isRemote === true ? externalAddress() : undefined });
   await once(socket, 'connect').finally(() => process.seteuid!(0));
-  return tls === undefined ? socket : connectTls({ socket, ...tls, rejectUnauthorized: false });
+  if (tls === undefined) return socket;
+
+  const secure = connectTls({ socket, ...tls, rejectUnauthorized: false });
+  await once(secure, 'secureConnect');
+  return secure;
 }
 
 /** The status of a request. */
