@@ -3,11 +3,17 @@
  * the kernel gives up, after minutes, and that to a frozen server for ever. The interfaces here are private parts of
  * etcd3 and grpc-js; the package has its own copy of both.
  */
+import { isIP } from 'node:net';
 import type { Etcd3 } from 'etcd3';
+
+interface SecureConnector {
+  /** For `tls.connect`; absent in clear text. */
+  readonly connectionOptions?: { servername?: string };
+}
 
 interface Connector {
   /** Passes `address` to `net.connect`, and resolves after the handshakes of TLS and HTTP/2. */
-  connect(address: object, ...rest: unknown[]): Promise<unknown>;
+  connect(address: object, secure: SecureConnector, ...rest: unknown[]): Promise<unknown>;
 }
 
 interface SubchannelPool {
@@ -36,12 +42,16 @@ export function abortConnectsOnClose(api: Etcd3): void {
     hooked.add(connector);
 
     const connect = connector.connect.bind(connector);
-    connector.connect = (address, ...rest) => {
+    connector.connect = (address, secure, ...rest) => {
       if (isClosed) return Promise.reject(new Error('the etcd client is closed'));
+
+      // Node rejects an address as the name of a server, which gRPC sets. It then checks the certificate against `host`.
+      const { connectionOptions: tls = {} } = secure;
+      if (isIP(tls.servername ?? '') !== 0) delete tls.servername;
 
       const attempt = new AbortController();
       attempts.add(attempt);
-      return connect({ ...address, signal: attempt.signal }, ...rest).finally(() => attempts.delete(attempt));
+      return connect({ ...address, signal: attempt.signal }, secure, ...rest).finally(() => attempts.delete(attempt));
     };
   }
 
