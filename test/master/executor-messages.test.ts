@@ -9,7 +9,7 @@ import { type AgentPeer, type FrameworkPeer, task, World } from './harness.js';
 
 const FRAMEWORK = { user: 'nobody', name: 'test', checkpoint: true, failoverTimeoutSeconds: 1e6 };
 
-/** An agent with one running task, and a network that delivers only on request. */
+/** An agent with a running task of the framework and one of a neighbour, and a network that delivers only on request. */
 class Cluster {
   /** What the framework has got: the first byte of each message, and the states of the task. */
   readonly received: (number | string)[] = [];
@@ -17,28 +17,41 @@ class Cluster {
   world = this.newMaster(0);
   sent = 0;
   private masters = 0;
-  private framework: FrameworkPeer | null = this.world.framework(FRAMEWORK);
-  private readonly id = this.framework!.id;
+  private framework: FrameworkPeer | null = null;
+  private readonly id: FrameworkPeer['id'];
   private peer: AgentPeer | null = null;
   private links = 100;
   private up: AgentCall[] = [];
   private down: AgentEvent[] = [];
+  private readonly neighbour: number;
+  private readonly neighbourId: FrameworkPeer['id'];
   private readonly executor: number;
 
   constructor() {
     this.agent.event({ type: 'MasterDetected', at: this.agent.nowMs, master: 'm:1' });
     this.connect();
     this.flush();
+    this.neighbour = this.launch();
+    this.neighbourId = this.framework!.id;
+    this.framework!.send({ type: 'SUPPRESS' });
+    this.executor = this.launch();
+    this.id = this.framework!.id;
+    this.received.length = 0;
+  }
+
+  /** Runs a task of a new framework; returns the link of its executor. */
+  private launch(): number {
+    this.framework = this.world.framework(FRAMEWORK);
     this.world.advance(1000);
-    const offer = this.framework!.offers()[0]!;
+    const offer = this.framework.offers()[0]!;
     const executor = { executorId: 'e1' as never, command: { value: './run' } };
     const { command: _command, ...info } = task('t', offer);
-    this.framework!.launch(offer, { ...info, executor });
+    this.framework.launch(offer, { ...info, executor });
     this.flush();
-    this.executor = this.agent.subscribe('e1', { frameworkId: this.id });
-    this.agent.update(this.executor, 't', 'TASK_RUNNING', 1);
+    const link = this.agent.subscribe('e1', { frameworkId: this.framework.id });
+    this.agent.update(link, 't', 'TASK_RUNNING', 1);
     this.flush();
-    this.received.length = 0;
+    return link;
   }
 
   private newMaster(n: number): World {
@@ -61,6 +74,11 @@ class Cluster {
   send(bytes = 1): void {
     const message = { type: 'EXECUTOR_SEND', data: new Uint8Array(bytes).fill(this.sent++) } as const;
     this.agent.event({ type: 'MessageReceived', at: this.agent.nowMs, link: this.executor, message });
+  }
+
+  chatter(): void {
+    const message = { type: 'EXECUTOR_SEND', data: Uint8Array.of(255) } as const;
+    this.agent.event({ type: 'MessageReceived', at: this.agent.nowMs, link: this.neighbour, message });
   }
 
   finish(): void {
@@ -130,12 +148,13 @@ class Cluster {
     this.connect();
     this.flush();
     this.subscribe();
+    this.world.framework({ ...FRAMEWORK, id: this.neighbourId });
     this.flush();
   }
 }
 
 const STEPS = ['send', 'send', 'toMaster', 'toMaster', 'toAgent', 'connect', 'reset', 'leave', 'subscribe'] as const;
-type Step = (typeof STEPS)[number] | 'restart' | 'crash';
+type Step = (typeof STEPS)[number] | 'chatter' | 'restart' | 'crash';
 
 function plays(...more: Step[]) {
   const steps = fc.array(fc.constantFrom<Step>(...STEPS, ...more), { maxLength: 60, size: 'max' });
@@ -164,7 +183,7 @@ test('[C47] through resets, absent frameworks and planned restarts, each message
     assert.deepEqual(messagesBeforeEnd(cluster), [...Array(cluster.sent).keys()]);
     assert.ok([...cluster.agent.state.frameworks.values()].every(({ keptMessages }) => keptMessages.bytes === 0));
   };
-  await fc.assert(fc.property(plays('restart'), check), { numRuns: 150 });
+  await fc.assert(fc.property(plays('chatter', 'restart'), check), { numRuns: 150 });
 });
 
 test('through crashes of masters, no message arrives twice or out of order, and each missing one is counted', async () => {

@@ -85,12 +85,13 @@ export function resumeMessages(
   const keptByMaster = new Set(receipt?.kept);
   state.messageChannel = { masterId, lastNumber: Math.max(lastNumber, last), isAcknowledged: receipt !== undefined };
 
-  for (const framework of [...state.frameworks.values()]) {
+  const due: (readonly [Framework, KeptMessage])[] = [];
+  for (const framework of state.frameworks.values()) {
     let doubtful = 0;
     for (const message of framework.keptMessages.messages) {
       const { number } = message;
       if (number === null || formerId === null || (formerId === masterId && number > last)) {
-        send(state, framework, message, effects);
+        due.push([framework, message]);
       } else if (formerId !== masterId) {
         doubtful++;
         forget(framework, message);
@@ -101,6 +102,11 @@ export function resumeMessages(
     state.counters.invalidFrameworkMessages += doubtful;
     const fields = { frameworkId: framework.id, count: doubtful };
     if (doubtful > 0) log(effects, 'warn', 'dropping messages that the former master may have forwarded', fields);
-    removeFrameworkIfIdle(state, framework, effects);
   }
+
+  // The master takes a number below the agent's last one for a repetition, whatever its framework.
+  const rankOf = ({ number }: KeptMessage): number => number ?? lastNumber + 1;
+  due.sort(([, a], [, b]) => rankOf(a) - rankOf(b));
+  for (const [framework, message] of due) send(state, framework, message, effects);
+  for (const framework of [...state.frameworks.values()]) removeFrameworkIfIdle(state, framework, effects);
 }
