@@ -235,11 +235,16 @@ describe('members', { skip: SECURED.missing }, () => {
     leave.abort();
   });
 
-  test("a user's job gets a volume in any role, which that user deletes", async () => {
+  test("a user's job gets a volume in any role, which that user sees, takes again and deletes", async () => {
     const job = { ...SMALL, role: 'ads', command: 'touch data/mine', volume: { path: 'data', size: '10MB' } };
     assert.doesNotMatch(await request('ann', '/jobs/db', job), /^4/);
     await jobWhen('db', ({ state }) => state === 'SUCCEEDED');
-    assert.match(await request('ops', '/slaves'), /persistence/);
+    assert.match((await mete('ann', 'volume')).stdout, /db\.0\./);
+    assert.doesNotMatch(await request('bob', '/slaves'), /persistence|"ads"/);
+
+    await mete('ann', 'delete', '--keep-volumes', 'db');
+    assert.doesNotMatch(await request('ann', '/jobs/db', { ...job, command: 'test -e data/mine' }), /^4/);
+    await jobWhen('db', ({ state }) => state === 'SUCCEEDED');
 
     const { code, stderr } = await mete('ann', 'delete', '--volumes', 'db');
     assert.equal(code, 0, stderr);

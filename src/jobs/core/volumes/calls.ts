@@ -1,5 +1,6 @@
 /** What the calls of users mean for kept volumes: a submission must fit them, and a user chooses between rivals. */
 import { mayRunOn } from '../../../framework/task/core/template.js';
+import { withConfining } from '../../../protocol/messages/confining-attribute.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { badRequest, conflict, type ControllerEffects, type Refusal } from '../events.js';
 import { stopTask } from '../health.js';
@@ -22,7 +23,8 @@ function misfitOf(state: ControllerState, spec: JobSpec, volume: NamedVolume): s
   if (sizeMb !== volumeMbOf(spec.volume!.size)) return `has another size; to keep the data, submit it with ${sizeMb}MB`;
 
   const { hostname = '', attributes = [] } = report?.agent.info ?? {};
-  const isAllowed = report === null || mayRunOn(templateOf(spec), { hostname, attributes });
+  const seen = report?.agent.confines === true ? withConfining(attributes) : attributes;
+  const isAllowed = report === null || mayRunOn(templateOf(spec), { hostname, attributes: seen });
   return isAllowed ? null : 'is excluded by its constraints; to keep the data, allow that agent';
 }
 

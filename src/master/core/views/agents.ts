@@ -108,7 +108,7 @@ export function viewAgent(
 }
 
 function viewTotal(total: Resources, visibility: Visibility): Partial<AgentJson> {
-  const reserved = [...reservedByRole(total)].filter(([role]) => visibility?.role(role) ?? true);
+  const reserved = [...reservedByRole(visible(total, visibility))];
   const unreserved = total.unreserved();
   return {
     resources: resourceModel(total),
@@ -141,7 +141,7 @@ export function agentPrinter(state: MasterState, visibility: Visibility): (agent
 /** Filters out the resources that are reserved for roles which the viewer may not see. */
 function visible(resources: Resources, visibility: Visibility): Resources {
   if (visibility === null) return resources;
-  return resources.filter(({ descriptor: { reservedRole } }) => reservedRole === null || visibility.role(reservedRole));
+  return resources.filter(({ descriptor }) => visibility.reservation(descriptor.reservations.at(-1) ?? {}));
 }
 
 /** A filter for lists of agents. With no field set, it matches all agents. */

@@ -18,6 +18,8 @@ export interface Approvals {
   task(task: Task): boolean;
   executor(executor: Executor): boolean;
   role(role: string): boolean;
+  /** Whether resources with this as their last reservation are visible. A member sees its own in every role. */
+  reservation(last: { readonly role?: string; readonly principal?: string }): boolean;
   readonly flags: boolean;
 }
 
@@ -35,6 +37,10 @@ export function visibilityOf(authorizer: Authorizer | null, subject: Subject): V
     executor: ({ info, framework }) =>
       mayViewPart(authorizer, subject, 'VIEW_EXECUTOR', framework.info, info.command?.user),
     role: (role) => approves(subject, 'VIEW_ROLE', role),
+    reservation: ({ role = '*', principal }) =>
+      role === '*' ||
+      approves(subject, 'VIEW_ROLE', role) ||
+      (authorizer.members !== undefined && principal === subject),
     flags: approves(subject, 'VIEW_FLAGS'),
   };
 }
@@ -51,8 +57,7 @@ export function visibleItems<T>(
 }
 
 function isResourceVisible(approvals: Approvals, { reservations, role = '*' }: Resource): boolean {
-  const reservedRole = reservations?.at(-1)?.role ?? role;
-  return reservedRole === '*' || approvals.role(reservedRole);
+  return approvals.reservation({ role, ...reservations?.at(-1) });
 }
 
 /** Filters out the resources that are reserved for roles which the viewer may not see. */
