@@ -1,8 +1,10 @@
 /** Finds or starts the cluster of a client. */
+import type { MasterLocator } from '../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import { DEFAULT_MASTER } from '../../base/mesos-defaults.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../daemon/settings/config.js';
+import { readContexts, type SavedContext } from '../../daemon/settings/saved-contexts.js';
 import { TLS_SETTINGS, tlsFilesOf } from '../../daemon/settings/tls-settings.js';
 import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
 import { checkNames } from '../check-options.js';
@@ -51,19 +53,31 @@ function tlsOfOption(files: TlsFiles): Tls {
   }
 }
 
-/** The certificates of the variables METE_TLS_*; null without them. */
-function tlsOfVariables(): Tls | null {
-  const files = tlsFilesOf(loadConfig(TLS_SETTINGS, {}, process.env, undefined), {});
+/** The context that has certificates for this master, such as that of `mete join`. The current one comes first. */
+function contextFor(masters: MasterLocator): SavedContext | undefined {
+  const placeIn = (given: MasterLocator): string =>
+    JSON.stringify(given.type === 'addresses' ? given.addresses : given);
+  const { current, contexts } = readContexts(process.env);
+  return [contexts.get(current ?? ''), ...contexts.values()].find(
+    (one) => one?.tlsCert !== undefined && placeIn(MASTERS.read(one.master, 'context')) === placeIn(masters),
+  );
+}
+
+/** The certificates of the variables METE_TLS_*, or else of a context; null without them. */
+function savedTls(masters: MasterLocator): Tls | null {
+  const files =
+    tlsFilesOf(loadConfig(TLS_SETTINGS, {}, process.env, undefined), {}) ?? tlsFilesOf(contextFor(masters) ?? {}, {});
   return files && new Tls(files);
 }
 
 function placeOf(master: string | undefined, { tls: files, credential }: ConnectOptions): ClusterPlace {
-  // An address with http:// names a cluster without TLS, whatever the variables say about another one.
-  const tls = files ? tlsOfOption(files) : master?.startsWith('http://') === true ? null : tlsOfVariables();
   const variable = process.env['METE_MASTER'] || undefined;
   const isGiven = master !== undefined || variable === undefined;
+  const masters = MASTERS.read(master ?? variable ?? DEFAULT_MASTER, isGiven ? 'master' : 'METE_MASTER');
+  // An address with http:// names a cluster without TLS, whatever the variables say about another one.
+  const tls = files ? tlsOfOption(files) : master?.startsWith('http://') === true ? null : savedTls(masters);
   return {
-    masters: MASTERS.read(master ?? variable ?? DEFAULT_MASTER, isGiven ? 'master' : 'METE_MASTER'),
+    masters,
     ...(tls && { tls }),
     ...(credential && { credential }),
     release: () => Promise.resolve(),

@@ -13,7 +13,7 @@ interface Explanation {
 const UNTRUSTED: Explanation = {
   reason: 'the certificate of the % is not signed by a trusted authority',
   hint:
-    'set --tls-ca to the ca.crt of this cluster on both sides; if an intermediate authority has issued the ' +
+    'join this cluster with a new token (mete invite), or set --tls-ca to its ca.crt on both sides; if an intermediate authority has issued the ' +
     'certificate, append the certificate of that authority to the file of --tls-cert',
 };
 const NO_TLS: Explanation = {

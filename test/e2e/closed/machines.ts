@@ -23,6 +23,8 @@ export interface Machine {
   /** Repeats a command until its output matches. */
   until(line: string, wanted: RegExp): Promise<string>;
   curl(...args: string[]): string;
+  /** Runs a program with Node, and returns its output. */
+  node(program: string): Promise<string>;
 }
 
 export interface Machines {
@@ -69,6 +71,7 @@ export function machineOn(ground: Ground, name: string, through: readonly string
       );
       return last!.stdout;
     },
+    node: (program) => ground.succeed([], { env: clientEnv, through, program }),
     curl(...args) {
       const { stdout, error } = spawnSync(through[0]!, [...through.slice(1), 'curl', '-s', ...args], {
         encoding: 'utf8',

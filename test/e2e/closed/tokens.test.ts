@@ -1,6 +1,6 @@
 /** The life of a cluster that machines and people join with tokens, from the commands in docs/operate/deploy.md. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { NO_NETWORK } from '../../faults/network.js';
@@ -81,6 +81,24 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
 
     const script = `${process.execPath} ${PROGRAM} slurm squeue -h -o %j | grep -x inner`;
     await first.succeed('mete slurm sbatch --wait -J inner -o /dev/null --wrap', script);
+  });
+
+  test("a user's program connects with the saved certificate, and learns which file a call lacks", async () => {
+    const project = join(laptop.directory, 'project');
+    mkdirSync(project, { mode: 0o700 });
+    writeFileSync(join(project, 'package.json'), '{}');
+    writeFileSync(join(project, 'a.txt'), 'a');
+    const read = "import fs from 'node:fs'; export const read = (path) => fs.readFileSync(path);";
+    writeFileSync(join(project, 'read.mjs'), read);
+    const program = `import { read } from './read.mjs';
+      import { connect } from '${join(PROGRAM, '../../index.js')}';
+      process.chdir(import.meta.dirname);
+      const cluster = await connect('${MASTER}');
+      for (let i = 0; i < 4; i++) console.log(await cluster.run(read, 'a.txt').catch(({ code }) => code));
+      await cluster.close();`;
+    writeFileSync(join(project, 'main.mjs'), program);
+
+    assert.equal(await laptop.node(join(project, 'main.mjs')), 'FILE_NOT_SENT\n'.repeat(4));
   });
 
   test('a link signs a browser in, which reads a sandbox through the master', async () => {

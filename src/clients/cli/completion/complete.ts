@@ -4,10 +4,10 @@
  */
 import type { Command, Option } from 'commander';
 import { atMost } from '../../../base/wait.js';
+import { readContexts } from '../../../daemon/settings/saved-contexts.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
 import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
-import { readContexts } from '../contexts/saved-contexts.js';
 import type { ObjectKind } from '../lookup/records.js';
 import { type Candidate, jobNames, namesInCluster } from './cluster-names.js';
 import { optionNamed, readWords, type TypedCommand } from './typed-command.js';

@@ -5,7 +5,7 @@
 import { MeteError } from '../../../base/errors.js';
 import { MASTERS } from '../../../daemon/settings/cluster-types.js';
 import type { MasterLocator } from '../../../base/ensemble-url.js';
-import { contextNamed, readContexts, type SavedContext } from './saved-contexts.js';
+import { contextNamed, readContexts, type SavedContext } from '../../../daemon/settings/saved-contexts.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -4,6 +4,13 @@ import { defined } from '../../../base/defined.js';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { hidePassword } from '../../../base/url-passwords.js';
 import { MASTERS } from '../../../daemon/settings/cluster-types.js';
+import {
+  changeContexts,
+  contextNamed,
+  contextsPath,
+  readContexts,
+  type SavedContext,
+} from '../../../daemon/settings/saved-contexts.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
@@ -14,7 +21,6 @@ import type { CommandContext } from '../context.js';
 import { factLines } from '../object-text.js';
 import { printTable } from '../table.js';
 import type { ChosenContext } from './choose-cluster.js';
-import { changeContexts, contextNamed, contextsPath, readContexts, type SavedContext } from './saved-contexts.js';
 
 export interface SetFlags extends ChangeFlags {
   readonly use?: boolean;

@@ -6,6 +6,7 @@ import { printServer } from '../../../base/ensemble-url.js';
 import { errorMessage, invalid } from '../../../base/errors.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { MASTERS } from '../../../daemon/settings/cluster-types.js';
+import { contextsPath, readContexts } from '../../../daemon/settings/saved-contexts.js';
 import { readSecret } from '../../../platform/settings/credentials.js';
 import { newKey } from '../../../platform/tls/certificates.js';
 import { joinCluster } from '../../../platform/tls/join-cluster.js';
@@ -13,7 +14,6 @@ import { type JoinToken, readJoinToken } from '../../../platform/tls/join-token.
 import type { ChangeFlags } from '../changes.js';
 import type { CommandContext } from '../context.js';
 import { checkContextName, setContext } from '../contexts/contexts.js';
-import { contextsPath, readContexts } from '../contexts/saved-contexts.js';
 
 export interface JoinFlags extends ChangeFlags {
   readonly tokenFile?: string;

@@ -334,7 +334,7 @@ function failureDescriber(
 ): NonNullable<ModuleConfig['describeFailure']> {
   return (message, { from, to }, taskId) => {
     const { thrown, fault, input = -1 } = links.takeFailure(taskId) ?? {};
-    if (fault !== undefined) return faultError(fault).message;
+    if (fault !== undefined) return `FILE_NOT_SENT: ${fault}; ${faultError(fault).hint}`;
 
     const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
     const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];

@@ -12,9 +12,9 @@ import { realPathOf } from './tree-entry.js';
 
 /** The files and folders in which tools keep credentials. */
 const SECRET =
-  /^(?:\.env(?:\..+)?|\.(?:envrc|netrc|pgpass|pypirc|git-credentials|vault-token|ssh|aws|kube|gnupg)|mete-certs|id_(?:rsa|dsa|ecdsa|ed25519)|.+\.(?:p12|pfx))$/;
+  /^(?:\.env\..+|.*\.env|\.(?:envrc|netrc|pgpass|pypirc|git-credentials|vault-token|ssh|aws|kube|gnupg)|mete-certs|id_(?:rsa|dsa|ecdsa|ed25519)|.+\.(?:p12|pfx))$/;
 /** Code, and the templates and defaults that projects commit. */
-const PUBLIC_ENV = /^\.env\.(?:[cm]?[jt]s|(?:.+\.)?(?:defaults?|dist|example|sample|schema|template))$/;
+const PUBLIC_ENV = /^\.env\.[cm]?[jt]s$|(?:^|\.)(?:defaults?|dist|example|sample|schema|template)(?:\.env)?$/;
 
 /** The settings of package managers, which most projects commit without a secret. */
 const PACKAGE_SETTINGS = /^\.(?:npmrc|yarnrc\.yml)$/;

@@ -24,15 +24,16 @@ function sentFiles(base: string, ...paths: string[]): string[] {
 }
 
 test('one error lists all credentials of a folder, and each of its two fixes works', (t) => {
-  const secrets = ['.env', '.npmrc', 'deploy/server.txt', 'mete-certs/m1/master.json'];
+  const secrets = ['.env', '.npmrc', 'deploy/server.txt', 'mete-certs/m1/master.json', 'prod.env'];
   const folder = projectWith(t, {
     'main.txt': '',
     '.env': 'A=1',
     '.npmrc': '//registry.example.org/:_authToken=abc\n',
     'deploy/server.txt': KEY,
     'mete-certs/m1/master.json': '{}',
+    'prod.env': 'A=1',
   });
-  const listed = new RegExp(`4 files may hold credentials: ${secrets.map((name) => `\\S*${name}`).join(', ')};`);
+  const listed = new RegExp(`5 files may hold credentials: ${secrets.map((name) => `\\S*${name}`).join(', ')};`);
   assert.throws(() => sentFiles(folder, '.'), {
     code: 'INVALID_ARGUMENT',
     message: listed,
@@ -48,6 +49,7 @@ test('one error lists all credentials of a folder, and each of its two fixes wor
 test('installed packages, templates and settings without a login are no credentials', (t) => {
   const files = {
     '.env.example': '',
+    'example.env': '',
     '.env/lib/site-packages/tls/test.key': KEY,
     '.env/pyvenv.cfg': '',
     '.npmrc': 'registry=https://example.org:8443/\n//example.org/:_authToken=${TOKEN}\n; _password=old\n',

@@ -5,12 +5,12 @@
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, MeteError } from '../../../base/errors.js';
-import { isObject } from '../../../base/fields.js';
-import { replaceFile } from '../../../base/replace-file.js';
-import { rejectValue } from '../../../platform/settings/setting.js';
-import { readJsonFile } from '../../../platform/settings/text-file.js';
-import { lockFile } from '../../../platform/storage/file-lock.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
+import { replaceFile } from '../../base/replace-file.js';
+import { rejectValue } from '../../platform/settings/setting.js';
+import { readJsonFile } from '../../platform/settings/text-file.js';
+import { lockFile } from '../../platform/storage/file-lock.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
