@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { OLDEST_GLIBC } from '../../scripts/lib/portable-build.mjs';
 import type { Project } from './project.js';
 
-/** What Node 20 needs, or else what RHEL 8 has. */
+/** What Node needs, or else what RHEL 8 has. */
 const NEWEST_ALLOWED: Readonly<Record<string, string>> = {
   GLIBC: OLDEST_GLIBC,
   GLIBCXX: '3.4.25',
@@ -13,7 +13,7 @@ const NEWEST_ALLOWED: Readonly<Record<string, string>> = {
   GCC: '7.0.0',
 };
 
-const EXPECTED = ['mete_engine.node', 'mete_launcher', 'node.napi.glibc.node', 'uws_linux_x64_115.node', 'esbuild'];
+const EXPECTED = ['mete_engine.node', 'mete_launcher', 'node.napi.glibc.node', 'uws_linux_x64_127.node', 'esbuild'];
 
 function isAllowed(version: string): boolean {
   const [, library = '', number = ''] = /^([A-Z]+)_([\d.]+)$/.exec(version) ?? [];

@@ -143,12 +143,12 @@ export interface TlsIdentity {
   /** The ids of revoked certificates, also those that `material` no longer lists. */
   readonly revoked?: ReadonlySet<string>;
   readonly hasReloadFailed?: boolean;
-  /** Its open connections; absent if it never changes. */
-  readonly peers?: TrustedPeers;
+  /** Its open connections; absent if it never changes. The types of the library cannot refer to those of Node. */
+  readonly peers?: object;
 }
 
 export function peersOf(tls: TlsIdentity | null | undefined): TrustedPeers | null {
-  return tls?.peers ?? null;
+  return tls?.peers instanceof TrustedPeers ? tls.peers : null;
 }
 
 /** The options of node:tls for outgoing connections. `server`: what its certificate must be for; null: anything. */
