@@ -92,9 +92,11 @@ int writeMapped(const Call& call) {
   void* const page = mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, descriptorAt(call, 0), 0);
   if (page == MAP_FAILED) return errno;
 
-  // The read comes first: it may map the page as writable, so that the write causes no fault.
+  // The read comes first: it may map the page as writable, so that the write causes no fault. The write
+  // must not use its result, or the compiler joins both into one instruction.
   auto* const byte = static_cast<volatile char*>(page);
-  *byte = static_cast<char>(~*byte);
+  [[maybe_unused]] const char before = *byte;
+  *byte = 0;
   return munmap(page, 1);
 }
 

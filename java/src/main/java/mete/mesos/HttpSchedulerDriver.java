@@ -53,6 +53,7 @@ public class HttpSchedulerDriver extends HttpDriver implements SchedulerDriver {
   private final UnfinishedTasks unfinished = new UnfinishedTasks();
 
   /** `credential` may be null. */
+  @SuppressWarnings("this-escape") // no event is delivered before the start
   public HttpSchedulerDriver(Scheduler scheduler, FrameworkInfo framework, Collection<String> suppressedRoles,
       String master, boolean implicitAcknowledgements, Credential credential) {
     super("/api/v1/scheduler", ERROR_EVENT, MAX_BACKOFF_MS);
