@@ -148,6 +148,11 @@ stage_mesos_clients() {
   need python3-venv python3-http-parser
 
   npm run --silent build:java
+
+  # The last versions of Spark and Flink for Mesos fail on later versions of Java.
+  need openjdk-17-jdk-headless
+  JAVA_HOME="/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)"
+  export JAVA_HOME PATH="$JAVA_HOME/bin:$PATH"
   npm run --silent test:clients -- --of mesos
 }
 
