@@ -29,7 +29,7 @@ async function startShop(t: TestContext, hasWorkDir: boolean, flagsOfMaster: rea
   t.after(() => ground.close());
 
   const workDir = join(ground.directory, 'master');
-  const masterFlags = hasWorkDir ? ['--work-dir', workDir, ...flagsOfMaster] : ['--registry', 'memory'];
+  const masterFlags = ['--work-dir', workDir, ...(hasWorkDir ? flagsOfMaster : ['--registry', 'memory'])];
   const resources = 'cpus:2;mem:1024;disk:100;ports:[31000-31009]';
   const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources, masterFlags });
   const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });

@@ -8,6 +8,7 @@ export const OF_MASTER = {
     'platform/http/web-routes',
     'platform/telemetry/audit-file',
     'platform/telemetry/logger',
+    'platform/tls/authority',
     'platform/transport/load-uws',
   ],
   'only at the start, to load and bundle a custom sorter': [

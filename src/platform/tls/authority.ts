@@ -1,5 +1,6 @@
 /** The authority that a master makes at its first start. It signs the certificates of the master and of all who join. */
 import { createHmac, createPrivateKey, type KeyObject } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, invalid } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
@@ -20,6 +21,7 @@ export function authorityPath(workDir: string): string {
 
 /** Stores the text of an authority, which has its private key. Throws the errors of the file system. */
 export function storeAuthority(workDir: string, text: string): void {
+  mkdirSync(workDir, { recursive: true });
   replaceFile(authorityPath(workDir), text, { survives: 'power-failure', mode: 0o600 });
 }
 
