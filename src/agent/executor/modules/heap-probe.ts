@@ -1,8 +1,7 @@
 /**
  * Measures the memory of worker threads from outside. The inspector responds from within the thread even during an
  * endless loop. A request costs the thread about a millisecond, a garbage collection its full duration, so threads are
- * only measured when the whole process looks too large. (Worker.getHeapStatistics of newer Node versions is missing in
- * Node 20.)
+ * only measured when the whole process looks too large. (Worker.getHeapStatistics cannot collect the garbage first.)
  */
 import { Session } from 'node:inspector';
 import { setFlagsFromString } from 'node:v8';
