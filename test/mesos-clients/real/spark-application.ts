@@ -55,6 +55,7 @@ export function submit(
     'spark.executor.cores': '1',
     'spark.executor.memory': '512m',
     'spark.executorEnv.JAVA_TOOL_OPTIONS': JVM,
+    'spark.executorEnv.JAVA_HOME': process.env['JAVA_HOME'] ?? '',
     'spark.mesos.executor.home': spark.home,
     'spark.ui.enabled': 'false',
     ...settings,
