@@ -53,13 +53,14 @@ const LAZY_BUILT_IN = [
   'tty',
   'zlib',
 ];
-const LAZY = new RegExp(`^(?:(?:node:)?(?:${LAZY_BUILT_IN.join('|')})|log-update|cli-table3)$`);
+const LAZY = new RegExp(`^(?:(?:node:)?(?:${LAZY_BUILT_IN.join('|')})|log-update|cli-table3|string-width)$`);
 
 /** A module that loads another when an export is first read. The proxy is its prototype, because esbuild copies the own
  * properties of a module. @param {string} name */
 function lazyModule(name) {
   const loaded = `require(${JSON.stringify(name)})`;
   if (name === 'cli-table3') return `module.exports = function (options) { return new (${loaded})(options); };`;
+  if (name === 'string-width') return `module.exports = (text) => ${loaded}.default(text);`;
   const get = `(_, key) => key === '__esModule' ? undefined : (loaded ??= ${loaded})[key]`;
   return `let loaded; module.exports = Object.create(new Proxy({}, { get: ${get} }));`;
 }
@@ -68,7 +69,10 @@ function lazyModule(name) {
 const lazyModules = {
   name: 'lazy modules',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: LAZY, namespace: 'file' }, ({ path }) => ({ path, namespace: 'lazy' }));
+    // cli-table3 has a version of string-width of its own.
+    onResolve({ filter: LAZY, namespace: 'file' }, ({ path, importer }) =>
+      path === 'string-width' && importer.includes('node_modules') ? undefined : { path, namespace: 'lazy' },
+    );
     onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({ contents: lazyModule(path), resolveDir: ROOT }));
   },
 };

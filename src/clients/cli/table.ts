@@ -4,7 +4,7 @@
  * from frameworks and agents, so control characters are removed; `--output tsv` is safe for spreadsheets.
  */
 import Table from 'cli-table3';
-import stringWidth from 'string-width';
+import unicodeWidth from 'string-width';
 import { printableCell } from '../../base/printable.js';
 import { withoutFormula } from '../columns/spreadsheet.js';
 
@@ -23,6 +23,11 @@ const NARROWEST = 6;
 
 function isNumeric(rows: readonly Cells[], column: number): boolean {
   return rows.every((row) => /^[-\d.,/ x×%]*( [a-zµ]+)?$/u.test(row[column] ?? ''));
+}
+
+/** Most texts are ASCII. They spare a command the library, which takes longer to load than the rest of mete. */
+function stringWidth(text: string): number {
+  return /^[ -~]*$/.test(text) ? text.length : unicodeWidth(text);
 }
 
 /** The widest cell of each column, in columns of the terminal: most Chinese characters and emoji take two. */
