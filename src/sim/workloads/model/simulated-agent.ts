@@ -134,8 +134,8 @@ export function ordinalOfHost(hostname: string): number {
 }
 
 /**
- * The first message on a new connection: REGISTER_AGENT, or REREGISTER_AGENT with all running tasks. Only workloads that
- * ask for labels report them, so that the results of others stay comparable with those of earlier versions.
+ * The first message on a new connection: REGISTER_AGENT, or REREGISTER_AGENT with all running tasks. The tasks of jobs
+ * have their labels, by which a master recognizes them. Others have them only if the workload asks for that.
  */
 export function registration(agent: SimulatedAgent, reportsLabels = false): AgentCall {
   agent.isRegistered = false;
@@ -150,7 +150,8 @@ export function registration(agent: SimulatedAgent, reportsLabels = false): Agen
     frameworks.set(task.frameworkInfo.id!, task.frameworkInfo);
 
     const reported = taskMessage(task, id, agent.ordinal);
-    if (reportsLabels && task.info.labels !== undefined) reported.labels = task.info.labels;
+    const needsLabels = reportsLabels || task.frameworkInfo.runsJobs === true;
+    if (needsLabels && task.info.labels !== undefined) reported.labels = task.info.labels;
     tasks.push(reported);
   }
   const running = { tasks, frameworks: [...frameworks.values()] };
