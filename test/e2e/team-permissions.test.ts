@@ -135,7 +135,9 @@ describe('the permissions of teams', { skip: SECURED_TEAMS.missing }, () => {
   test('the table has every command that uses a cluster', async () => {
     const help = await succeed('alice', '--help');
     const commands = help.slice(help.indexOf('All commands')).match(/(?<=^ {2})[a-z]+/gm)!;
-    const known = [...LOCAL.split(' '), ...TABLE.map(({ command }) => command.split(' ')[0])];
+    // closed/callers.test.ts has the rights to admit members, on a cluster with tokens.
+    const ofMembers = ['invite', 'join', 'members', 'revoke', 'ui'];
+    const known = [...LOCAL.split(' '), ...ofMembers, ...TABLE.map(({ command }) => command.split(' ')[0])];
     assert.deepEqual(
       commands.filter((name) => !known.includes(name)),
       [],
