@@ -3,6 +3,7 @@
  * Run it with: node docs/examples/mesos-framework.mjs 127.0.0.1:5050
  */
 import { createRequire } from 'node:module';
+import './one-record-per-event.mjs';
 
 const { Scheduler, Mesos } = createRequire(import.meta.url)('mesos-framework');
 

@@ -338,7 +338,7 @@ test('decorators get the metadata that they get in the program, and in a module 
       export class Row { @field name!: string; @field kind!: Kind; }
       export const work = () => types;`,
     'typed/main.cjs': `require.extensions['.ts'] = (module, file) => module._compile(
-        require('typescript').transpileModule(require('fs').readFileSync(file, 'utf8'), require('./base.json')).outputText, file);
+        require('typescript').transpileModule(require('fs').readFileSync(file, 'utf8'), { compilerOptions: { ...require('./base.json').compilerOptions, module: 'commonjs' } }).outputText, file);
       const { work } = require('./work.ts');
       import('mete').then(({ connect }) => connect()).then(async (cluster) => {
         console.log(JSON.stringify([work(), await cluster.run(work)]));

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { createRequire } from 'node:module';
+import '../../docs/examples/one-record-per-event.mjs';
 
 const { Executor } = createRequire(import.meta.url)('mesos-framework');
 

@@ -5,6 +5,8 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { TestCluster } from '../agent/shell/cluster.js';
 
+await import(new URL('../../docs/examples/one-record-per-event.mjs', import.meta.url).href);
+
 type Json = Readonly<Record<string, unknown>>;
 type Make = new (...fields: unknown[]) => object;
 

@@ -14,7 +14,7 @@ export function agentOf(id: string, resources: string, active = true): OperatorA
 }
 
 export function frameworkOf(id: string, name: string, role: string): OperatorFramework {
-  const frameworkInfo = { id: id as FrameworkId, name, user: 'me', roles: [role] };
+  const frameworkInfo = { id: id as FrameworkId, name, user: 'me', roles: [role], runsJobs: name === 'mete jobs' };
   return { frameworkInfo, active: true, connected: true, recovered: false };
 }
 

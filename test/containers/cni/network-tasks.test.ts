@@ -72,7 +72,7 @@ if (!isInside) {
     const words = ['sh', '-c', 'hostname; cat /etc/hosts; test -t 0 && stty size; exit 3'];
     const session = await openSession({
       agent: agent!,
-      access: { credential: null, tls: null },
+      reader: (send) => send({ tls: null }),
       parent: containerStatus!.containerId!,
       command: { shell: false, value: 'sh', arguments: words, environment: { variables: [] } },
       size: findLauncher() === null ? null : { rows: 40, columns: 90 },

@@ -101,7 +101,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   master: [
     ['mete master --ip 10.77.0.1 --work-dir /var/lib/mete'],
     ['mete master --config mete-certs/m1/master.json', 'with TLS'],
-    ['mete master --ip 10.77.0.1 --zk zk://10.77.0.9:2181/mete', 'with standbys'],
+    ['mete master --config mete-certs/m1/master.json', 'with mete certs, as for standbys'],
   ],
   agent: [
     ['mete agent --master 10.77.0.1:5050 --ip 10.77.0.2 --work-dir /var/lib/mete'],
