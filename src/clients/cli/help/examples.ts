@@ -101,7 +101,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   master: [
     ['mete master --ip 10.77.0.1 --work-dir /var/lib/mete'],
     ['mete master --config mete-certs/m1/master.json', 'with TLS'],
-    ['mete master --config mete-certs/m1/master.json', 'with mete certs, as for standbys'],
+    ['mete master --config master.json --zk zk://zk1:2181/mete', 'with standbys'],
   ],
   agent: [
     ['mete agent --master 10.77.0.1:5050 --ip 10.77.0.2 --work-dir /var/lib/mete'],
