@@ -61,6 +61,7 @@ export function openNetwork(given?: string): Network {
   const subnet = given ?? `10.${200 + Math.floor(mark / 256 / 8)}.${Math.floor(mark / 8) % 256}`;
   const first = given === undefined ? 2 : 1;
   const hosts: string[] = [];
+  const cables: string[] = [];
   run('ip', 'link', 'add', bridge, 'type', 'bridge');
   if (given === undefined) run('ip', 'address', 'add', `${subnet}.1/24`, 'dev', bridge);
   run('ip', 'link', 'set', bridge, 'up');
@@ -72,6 +73,7 @@ export function openNetwork(given?: string): Network {
     const within = ['ip', 'netns', 'exec', namespace];
     run('ip', 'netns', 'add', namespace);
     run('ip', 'link', 'add', outside, 'type', 'veth', 'peer', 'name', inside, 'netns', namespace);
+    cables.push(outside);
     run('ip', 'link', 'set', outside, 'master', bridge, 'up');
     run('ip', '-n', namespace, 'address', 'add', `${address}/24`, 'dev', inside);
     run('ip', '-n', namespace, 'link', 'set', inside, 'up');
@@ -101,6 +103,8 @@ export function openNetwork(given?: string): Network {
     address: `${subnet}.1`,
     host,
     close: () => {
+      // The kernel removes those of a namespace only later, and the next network of this process has the same names.
+      for (const cable of cables) tryRun(['ip', 'link', 'del', cable]);
       for (const namespace of hosts) tryRun(['ip', 'netns', 'del', namespace]);
       tryRun(['ip', 'link', 'del', bridge]);
     },

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
+import { orElse } from '../../../src/base/or-else.js';
 import { openNetwork } from '../../faults/network.js';
 import { type Ended, endOf, type Ground, openGround, type Running, waitFor } from '../ground.js';
 
@@ -90,9 +91,9 @@ export async function openMachines(count: number): Promise<Machines> {
   const names = Array.from({ length: count }, (_, i) => String(i + 1));
   const machines = names.map((name) => machineOn(ground, name, network.host(name).through));
   const close = async (): Promise<void> => {
-    // Tasks outlast an agent that gets SIGTERM.
-    for (const { pid, command } of ground.processes())
-      if (/mete\.js agent /.test(command)) process.kill(pid, 'SIGUSR1');
+    // Tasks would outlast the SIGTERM that the ground sends to their agent.
+    const killAll = () => ground.processes().map(({ pid }) => orElse(() => process.kill(pid, 'SIGKILL'), false));
+    await waitFor('all processes to end', () => killAll().length === 0, killAll);
     await ground.close().finally(() => network.close());
   };
   return { ground, machines, close };
