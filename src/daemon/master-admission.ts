@@ -17,7 +17,7 @@ export interface AdmissionOptions {
   readonly host: string;
   /** The certificates of the transport; jobs of revoked ones stop starting instances. */
   readonly tls?: TlsIdentity | null;
-  /** The master's own authority, whose identity is `tls`; absent: nobody joins with a token. */
+  /** The master's built-in certificate authority, which has issued `tls`. Without one, join tokens do not work. */
   readonly authority?: Authority | undefined;
   /** Whether other machines may connect in clear text; default: true. */
   readonly allowsClearText?: boolean;

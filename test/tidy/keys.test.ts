@@ -31,7 +31,7 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
   },
   'a session of the web UI': {
     'what its principal may': [CLOSED, 'a link signs a browser in'],
-    'read from agents': [UI, 'whoever signs in at the master reads sandboxes'],
+    'read from agents': [UI, 'a user logged in at the master reads sandboxes'],
     'run commands on agents': [OPERATORS, 'an executor is no operator, and an operator no executor'],
     'invite anyone': [CLOSED, 'nor its browser invites anyone'],
   },

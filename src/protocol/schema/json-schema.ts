@@ -40,7 +40,7 @@ export function makeArray<T extends Type.TSchema>(items: T, keywords: Keywords):
   return typed({ type: 'array', items, ...keywords });
 }
 
-/** The pattern that TypeBox reads as any string. */
+/** Matches every key. TypeBox infers the key type `string` only from this exact pattern. */
 const ANY_KEY = '^[\\s\\S]*$';
 
 export type RecordOf<T extends Type.TSchema> = Type.TRecord<typeof ANY_KEY, T>;

@@ -18,7 +18,7 @@ const ACLS = createAuthorizer(
   readAcls({ access_sandboxes: [{ principals: { values: ['dev'] }, users: { type: 'NONE' } }] }),
 );
 
-test('whoever signs in at the master reads sandboxes, as the ACLs permit', { skip: NO_BROWSER }, async (t) => {
+test('a user logged in at the master reads sandboxes, as the ACLs permit', { skip: NO_BROWSER }, async (t) => {
   await ensureDist();
   const credentials = new Map([
     ['ops', 's3'],
