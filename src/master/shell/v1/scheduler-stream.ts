@@ -10,6 +10,7 @@ import type { Message, SchedulerEvent } from '../../../protocol/messages/message
 import { strictSchedulerEvent } from '../../../protocol/protobuf/strict.js';
 import type { MasterState } from '../../core/state.js';
 import type { MasterDriver } from '../drive-master.js';
+import { UnreadEvents } from '../unread-events.js';
 import type { SchedulerCodec } from './scheduler-codec.js';
 import { adaptEvent } from './scheduler-forms.js';
 
@@ -19,6 +20,7 @@ export interface SchedulerStream {
   /** The Mesos-Stream-Id. */
   readonly id: string;
   readonly link: LinkId;
+  readonly unread: UnreadEvents;
   /** Closes the stream after the buffered events. */
   end(reason: string): void;
 }
@@ -40,7 +42,10 @@ export function openStream(exchange: Exchange, codec: SchedulerCodec, options: S
   const { state, driver, log, principal, maxBufferedBytes, onEnd } = options;
   const { remote } = exchange.request;
   const id = randomUUID();
+  const unread = new UnreadEvents();
+  driver.unread.add(unread);
   const ended = (reason: string): void => {
+    driver.unread.delete(unread);
     onEnd(stream);
     driver.gone(stream.link, reason);
   };
@@ -54,6 +59,7 @@ export function openStream(exchange: Exchange, codec: SchedulerCodec, options: S
   });
   let capabilities: () => ReadonlySet<string> = () => NO_CAPABILITIES;
   const write = (event: SchedulerEvent): void => {
+    if (!unread.admit(event, state.nowMs)) return;
     if (event.type === 'SUBSCRIBED') {
       const { frameworkId } = event;
       capabilities = () => state.frameworks.get(frameworkId)?.capabilities ?? NO_CAPABILITIES;
@@ -77,6 +83,6 @@ export function openStream(exchange: Exchange, codec: SchedulerCodec, options: S
     close: end,
   };
   const link = driver.open(own, principal);
-  const stream: SchedulerStream = { id, link, end };
+  const stream: SchedulerStream = { id, link, unread, end };
   return stream;
 }

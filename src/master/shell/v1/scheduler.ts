@@ -114,6 +114,7 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
         respondText(exchange, status, body ?? ''),
       );
     }
+    subscription.unread.noteCall(message);
     const result = driver.receive(subscription.link, message);
     if (result === 'limited') return respondTooMany(exchange, LIMITED_MS, 'the rate limit of the principal is reached');
     // PyMesos gives up after a 503, but subscribes again after a lost connection.

@@ -25,6 +25,8 @@ export interface TestMaster {
   readonly masterId: string;
   /** The log lines so far. */
   readonly log: string[];
+  /** Stops the master before the end of the test. */
+  readonly close: () => Promise<void>;
 }
 
 export async function master(t: TestContext, more: Partial<MasterOptions> = {}): Promise<TestMaster> {
@@ -42,12 +44,14 @@ export async function master(t: TestContext, more: Partial<MasterOptions> = {}):
     onDefect: (error) => defects.push(error),
     ...more,
   });
+  let closed: Promise<void> | undefined;
+  const close = (): Promise<void> => (closed ??= running.close());
   t.after(async () => {
     leaveAll(t);
-    await running.close();
+    await close();
     assert.deepEqual(defects, []);
   });
-  return { port: Number(running.address.split(':')[1]), masterId: running.masterInfo.id, log };
+  return { port: Number(running.address.split(':')[1]), masterId: running.masterInfo.id, log, close };
 }
 
 /** A queue of received items that can be awaited. */
@@ -130,7 +134,7 @@ export class TestAgent extends NativePeer {
 
   /** Sends a status update of a task. */
   update(frameworkId: FrameworkId, taskId: string, state: TaskState, more: Partial<TaskStatus> = {}): Uint8Array {
-    const uuid = new Uint8Array(16).fill(this.nextUuid++);
+    const uuid = more.uuid ?? new Uint8Array(16).fill(this.nextUuid++);
     const status = { taskId, state, source: 'SOURCE_EXECUTOR', agentId: this.id, timestamp: 1.5, uuid, ...more };
     const update = { frameworkId, agentId: this.id, status: status as TaskStatus, timestamp: 1.5, uuid };
     this.send({ type: 'STATUS_UPDATE', update });

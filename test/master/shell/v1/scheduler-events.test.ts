@@ -1,6 +1,7 @@
 /** Calls of the scheduler API and their results: messages to the agent, and events on the stream. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FrameworkId } from '../../../../src/protocol/schema/schema.js';
 import { ask, INFO, type Json, JSON_LINE, master, TestAgent, TestFramework } from './fixtures.js';
 
@@ -19,13 +20,13 @@ function launch(offer: Json, ...tasks: Json[]): Json {
 
 /** A framework, an agent, and a task launched on it. */
 async function running(t: Parameters<typeof master>[0], more: Json = {}) {
-  const { port } = await master(t);
+  const { port, close } = await master(t);
   const agent = await TestAgent.join(t, port);
   const framework = await TestFramework.start(t, port);
   const [offer] = await framework.offers();
   await framework.accepted('ACCEPT', launch(offer!, task('t1', agent, more)));
   const run = await agent.next('RUN_TASK');
-  return { port, agent, framework, run, frameworkId: framework.frameworkId as FrameworkId };
+  return { port, close, agent, framework, run, frameworkId: framework.frameworkId as FrameworkId };
 }
 
 test('[D7] [D8] [D20] [D28] [D37] [D41] [D60] a task from its offer to its acknowledged terminal status', async (t) => {
@@ -50,6 +51,38 @@ test('[D7] [D8] [D20] [D28] [D37] [D41] [D60] a task from its offer to its ackno
   const acknowledge = { agent_id: { value: agent.id }, task_id: { value: 't1' }, uuid: base64 };
   await framework.accepted('ACKNOWLEDGE', acknowledge);
   assert.deepEqual((await agent.next('STATUS_UPDATE_ACKNOWLEDGEMENT')).uuid, uuid);
+});
+
+function acknowledgement(agent: TestAgent, taskId: string, uuid: Uint8Array): Json {
+  return { agent_id: { value: agent.id }, task_id: { value: taskId }, uuid: Buffer.from(uuid).toString('base64') };
+}
+
+test('a paused framework reads a resent status once; one that has passed it over gets it again', async (t) => {
+  const { agent, framework, frameworkId } = await running(t);
+  const nextId = async () => (await framework.body<{ status: { task_id: Json } }>('UPDATE')).status.task_id.value;
+
+  const uuid = agent.update(frameworkId, 't1', 'TASK_FINISHED');
+  agent.update(frameworkId, 't1', 'TASK_FINISHED', { uuid });
+  const later = agent.update(frameworkId, 't2', 'TASK_RUNNING');
+  assert.deepEqual([await nextId(), await nextId()], ['t1', 't2']);
+
+  await framework.accepted('ACKNOWLEDGE', acknowledgement(agent, 't2', later));
+  agent.update(frameworkId, 't1', 'TASK_FINISHED', { uuid });
+  assert.equal(await nextId(), 't1');
+});
+
+test('a master that stops waits for a slow framework to acknowledge its status', async (t) => {
+  const { close, agent, framework, frameworkId } = await running(t);
+  const uuid = agent.update(frameworkId, 't1', 'TASK_FINISHED');
+  await framework.next('UPDATE');
+
+  const closed = close();
+  await agent.next('MASTER_STOPPING');
+  // The framework makes no call for longer than a master waits for an idle one.
+  await sleep(600);
+  await framework.accepted('ACKNOWLEDGE', acknowledgement(agent, 't1', uuid));
+  assert.deepEqual((await agent.next('STATUS_UPDATE_ACKNOWLEDGEMENT')).uuid, uuid);
+  await closed;
 });
 
 test('[D20] [D60] an ACCEPT of an invalid offer gets 202; the tasks are lost, without a uuid', async (t) => {
