@@ -2,11 +2,12 @@
  * A client of the Docker Engine API over its unix socket. It negotiates the version of the API, and its errors have the
  * message of the engine. Facts: the API reference of Docker, versions 1.25 to 1.44.
  */
-import { type IncomingMessage, request, type RequestOptions } from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
+import { openRequest } from '../../platform/tls/http-request.js';
 
 export interface EngineCall {
   readonly method?: 'GET' | 'POST' | 'DELETE';
@@ -134,7 +135,7 @@ export class DockerEngine {
 
   private start(
     { method = 'GET', path, body, headers, signal }: EngineCall,
-    listen: (sent: ReturnType<typeof request>) => void,
+    listen: (sent: ClientRequest) => void,
     reject: (error: Error) => void,
   ): void {
     const text = body === undefined ? '' : JSON.stringify(body);
@@ -144,10 +145,10 @@ export class DockerEngine {
       method,
       path,
       agent: false,
-      headers: { host: 'docker', ...(method === 'POST' ? length : {}), ...headers },
+      headers: { ...(method === 'POST' ? length : {}), ...headers },
       ...(signal === undefined ? {} : { signal }),
     };
-    const sent = request(options);
+    const sent = openRequest('http://docker', options);
     listen(sent);
     sent.on('error', (error: NodeJS.ErrnoException) => {
       if (signal?.aborted === true) return reject(error);

@@ -3,13 +3,11 @@
  * its operator has listed, follows no redirect, and reports nothing of a response but its status. It obeys
  * `Retry-After` and the proxy variables.
  */
-import http from 'node:http';
-import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../base/duration.js';
 import { startTimer } from '../../base/long-timer.js';
 import { retryAfterMs } from '../../containers/images/registry/retries.js';
-import { requestResponse } from '../../platform/tls/http-request.js';
+import { createPool, requestResponse } from '../../platform/tls/http-request.js';
 import { routeTo } from '../../platform/tls/proxy.js';
 import type { WebhookResult } from '../core/events.js';
 import type { StoredNotification } from '../../protocol/stored/jobs.js';
@@ -51,8 +49,8 @@ function resultOf(status: number): WebhookResult {
 
 export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIMEOUT_MS): Webhooks {
   const patterns = hosts.map((host) => host.toLowerCase());
-  const plain = new http.Agent();
-  const secure = new https.Agent();
+  const plain = createPool(false, { keepAlive: false });
+  const secure = createPool(true, { keepAlive: false });
   const pending = new Set<AbortController>();
   /** By URL, the end of the pause that its server has asked for. */
   const pauses = new Map<string, Promise<void>>();

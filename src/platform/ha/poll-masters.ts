@@ -3,11 +3,11 @@
  * open connection to the leader is no substitute: it stays open when the leader freezes or loses its network.
  */
 import { randomInt } from 'node:crypto';
-import { Agent } from 'node:http';
-import { Agent as SecureAgent } from 'node:https';
+import type { Agent } from 'node:http';
 import type { LogFunction } from '../../base/core.js';
 import { sleep } from '../../base/wait.js';
 import { sendRequest } from '../tls/fetch.js';
+import { createPool } from '../tls/http-request.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import type { MasterWatch } from './master-watch.js';
 
@@ -36,7 +36,7 @@ export function pollMasters(
   tls: TlsIdentity | null,
   intervalMs = INTERVAL_MS,
 ): MasterWatch {
-  const pool = new (tls === null ? Agent : SecureAgent)({ keepAlive: true });
+  const pool = createPool(tls !== null);
   const closing = new AbortController();
   const isClosed = (): boolean => closing.signal.aborted;
   let index = randomInt(addresses.length);

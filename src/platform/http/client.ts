@@ -4,11 +4,11 @@
  * retried once on a new one; other errors are not retried.
  */
 import { createHash } from 'node:crypto';
-import { Agent, type ClientRequest, type IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import { timerMs } from '../../base/duration.js';
 import { ERRORS, type ErrorCode, MeteError } from '../../base/errors.js';
 import { startTimer } from '../../base/long-timer.js';
-import { requestResponse } from '../tls/http-request.js';
+import { createPool, requestResponse } from '../tls/http-request.js';
 import { pinOptions } from '../tls/pinned.js';
 import { type Received, writeVerified } from './body.js';
 import { type ByteRange, rangeHeader } from './ranges.js';
@@ -57,14 +57,12 @@ const REFUSAL_BYTES = 500;
 
 export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   const { maxConnections = 8, idleTimeoutMs = 30_000 } = options;
-  const pooling = { keepAlive: true, maxSockets: maxConnections, maxFreeSockets: maxConnections };
-  const agent = new Agent(pooling);
+  const pooling = { maxSockets: maxConnections, maxFreeSockets: maxConnections };
+  const agent = createPool(false, pooling);
   let secureAgent: Agent | null = null;
-  const send = async (request: Omit<Sending, 'agent' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
+  const send = (request: Omit<Sending, 'agent' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
     if (!request.url.startsWith('https:')) return sendRequest({ ...request, agent, idleTimeoutMs });
-    // Most processes never need it.
-    const secure = await import('node:https');
-    secureAgent ??= new secure.Agent(pooling);
+    secureAgent ??= createPool(true, pooling);
     return sendRequest({ ...request, agent: secureAgent, idleTimeoutMs });
   };
   const get = async (url: string, { range }: FetchOptions = {}): Promise<HttpResponse> => {

@@ -1,5 +1,5 @@
-/** The one way to send an HTTP request and await its response. Node's `fetch` takes no certificates, and loads slowly. */
-import { type ClientRequest, type IncomingMessage, request } from 'node:http';
+/** The one way to send an HTTP request. Node's `fetch` takes no certificates, and loads slowly. */
+import http, { type Agent, type AgentOptions, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 
 export interface HttpRequestOptions extends RequestOptions {
@@ -8,14 +8,27 @@ export interface HttpRequestOptions extends RequestOptions {
   readonly onRequest?: (request: ClientRequest) => void;
 }
 
+/** node:https is loaded on demand, because most commands and executors never need it. */
+function clientFor(isSecure: boolean): Pick<typeof http, 'Agent' | 'request'> {
+  return isSecure ? process.getBuiltinModule('node:https') : http;
+}
+
+/** Connections that requests of one protocol reuse. */
+export function createPool(isSecure: boolean, options: AgentOptions = {}): Agent {
+  return new (clientFor(isSecure).Agent)({ keepAlive: true, ...options });
+}
+
+/** Opens a request whose body the caller streams, or whose connection it takes over. */
+export function openRequest(url: string | URL, options: RequestOptions): ClientRequest {
+  return clientFor(String(url).startsWith('https:')).request(url, options);
+}
+
 /** Resolves when the headers have arrived; the caller reads or destroys the body. Redirects are not followed. */
-export async function requestResponse(url: string | URL, given: HttpRequestOptions): Promise<IncomingMessage> {
+export function requestResponse(url: string | URL, given: HttpRequestOptions): Promise<IncomingMessage> {
   const { body, onRequest, ...options } = given;
-  // Most commands and executors never need node:https.
-  const send = String(url).startsWith('https:') ? (await import('node:https')).request : request;
 
   return new Promise((resolve, reject) => {
-    const sent = send(url, options, resolve).on('error', reject);
+    const sent = openRequest(url, options).once('response', resolve).on('error', reject);
     onRequest?.(sent);
     sent.end(body);
   });

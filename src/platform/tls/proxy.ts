@@ -1,6 +1,6 @@
 /**
  * Requests through the proxy that the environment names, as curl, Docker and Go do: `https_proxy`, `http_proxy`,
- * `all_proxy` and `no_proxy`, also in upper case. Node supports that itself only since version 24.5.
+ * `all_proxy` and `no_proxy`, also in upper case. Node's own support lacks `all_proxy`, and networks in `no_proxy`.
  */
 import { once } from 'node:events';
 import { type Agent, request as httpRequest, type OutgoingHttpHeaders, type RequestOptions } from 'node:http';

@@ -2,8 +2,7 @@
  * Connects a simulated framework over Mesos' v1 API: events arrive on the response stream of SUBSCRIBE, calls use a
  * second connection.
  */
-import { type ClientRequest, type IncomingMessage, request } from 'node:http';
-import { request as requestWithTls } from 'node:https';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { startTimer } from '../../base/long-timer.js';
 import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { createRecordReader } from '../../platform/http/record-io.js';
@@ -13,6 +12,7 @@ import { callToProtobuf, eventFromProtobuf } from '../../protocol/protobuf/calls
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { callToV1, eventFromV1 } from '../../protocol/v1/calls.js';
 import { requestsOfDemand } from '../../protocol/v1/demand-requests.js';
+import { openRequest } from '../../platform/tls/http-request.js';
 import { clientOptions, type TlsIdentity } from '../../platform/tls/tls.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
 import { type CallPipe, openCallPipe } from './http-calls.js';
@@ -149,9 +149,9 @@ function post(
   body: Uint8Array,
   tls: TlsIdentity | null,
 ): ClientRequest {
-  const common = { method: 'POST', path: '/api/v1/scheduler', agent: false };
-  const options = { ...address, ...common, headers: { ...headers, 'content-length': body.length } };
-  return (tls === null ? request(options) : requestWithTls({ ...options, ...clientOptions(tls, 'master') })).end(body);
+  const url = `${tls === null ? 'http' : 'https'}://${address.host}:${address.port}/api/v1/scheduler`;
+  const options = { ...address, method: 'POST', agent: false, headers: { ...headers, 'content-length': body.length } };
+  return openRequest(url, { ...options, ...(tls === null ? {} : clientOptions(tls, 'master')) }).end(body);
 }
 
 function parseAddress(master: string): Address {

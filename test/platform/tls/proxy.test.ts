@@ -1,7 +1,14 @@
 /** Which requests lead through the proxy of the environment. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { proxyFor } from '../../../src/platform/tls/proxy.js';
+import { requestResponse } from '../../../src/platform/tls/http-request.js';
+import { proxyFor, routeTo } from '../../../src/platform/tls/proxy.js';
+import { testAuthority } from './certs.js';
 
 const ENVIRONMENT = {
   HTTPS_PROXY: 'http://secure.example:3128',
@@ -35,4 +42,29 @@ test('proxies are chosen by scheme, and hosts in no_proxy are reached directly',
   assert.equal(hostFor('https://registry.example/', {}), undefined);
   const socks = { https_proxy: 'socks5://b.example' };
   assert.throws(() => hostFor('https://a.example/', socks), /is not an address such as/);
+});
+
+test('HTTPS goes through a tunnel of the proxy', async (t) => {
+  const files = testAuthority(t).issue('server', { hosts: ['files.test'] });
+  const [cert, key, ca] = [files.cert, files.key, files.ca].map((path) => readFileSync(path));
+  const server = createSecureServer({ cert, key }, ({ url }, response) => {
+    response.writeHead(200, { connection: 'close' }).end(url);
+  });
+  const proxy = createServer().on('connect', (_request, socket) => {
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    server.emit('connection', socket);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+
+  const { env } = process;
+  process.env = { ...env, https_proxy: `127.0.0.1:${proxy.address().port}`, no_proxy: '', NO_PROXY: '' };
+  t.after(() => {
+    process.env = env;
+    proxy.close();
+  });
+
+  for (const path of ['/1', '/2', '/3']) {
+    const url = new URL(path, 'https://files.test');
+    assert.equal(await text(await requestResponse(url, { ca, ...routeTo(url, {}, false) })), path);
+  }
 });

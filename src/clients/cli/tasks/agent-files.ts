@@ -1,5 +1,5 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
-import { Agent } from 'node:http';
+import type { Agent } from 'node:http';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import {
@@ -17,6 +17,7 @@ import {
   StatusError,
   type TakeData,
 } from '../../../platform/http/read-remote-file.js';
+import { createPool } from '../../../platform/tls/http-request.js';
 import type { AgentStateJson, ShortOutputJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
@@ -130,10 +131,9 @@ export function filesOfAgent(
 ): AgentFiles & AgentOutputs {
   let servers = [...new Set([hostPort(agent.hostname, agent.port), addressOf(agent)])];
   const pools = new Map<boolean, Agent>();
-  const poolFor = async ({ tls }: AgentWay): Promise<Agent | undefined> => {
+  const poolFor = ({ tls }: AgentWay): Agent | undefined => {
     if (!reusesConnections) return undefined;
-    const Pool = tls === null ? Agent : (await import('node:https')).Agent;
-    if (!pools.has(tls === null)) pools.set(tls === null, new Pool({ keepAlive: true, timeout: IDLE_MS }));
+    if (!pools.has(tls === null)) pools.set(tls === null, createPool(tls !== null, { timeout: IDLE_MS }));
     return pools.get(tls === null);
   };
   /** Runs a request at the first address that responds. */
@@ -141,7 +141,7 @@ export function filesOfAgent(
     let last: MeteError | null = null;
     for (const server of servers) {
       try {
-        const result = await reader(async (way) => request({ ...way, server, pool: await poolFor(way) }));
+        const result = await reader((way) => request({ ...way, server, pool: poolFor(way) }));
         servers = [server];
         return result;
       } catch (error) {

@@ -3,8 +3,7 @@
  * output, another streams its input, and a third waits for its exit status.
  */
 import { randomUUID } from 'node:crypto';
-import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { defined } from '../../../base/defined.js';
 import { type ErrorCode, MeteError } from '../../../base/errors.js';
@@ -16,6 +15,7 @@ import { StatusError } from '../../../platform/http/read-remote-file.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
 import { factsOfResponse } from '../../../protocol/error-header.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
+import { openRequest } from '../../../platform/tls/http-request.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { EXIT_CODE_HEADER } from '../../../protocol/messages/command-exit.js';
@@ -118,8 +118,8 @@ class AgentClient {
     const own = { accept: JSON_TYPE, [PROGRAM_HEADER]: '1' };
     const options = { method: 'POST', agent: false, headers: { ...own, ...defined({ authorization }), ...headers } };
     const address = `${this.servers[0]}/api/v1`;
-    if (tls === null) return httpRequest(`http://${address}`, options);
-    return httpsRequest(`https://${address}`, { ...clientOptions(tls, 'agent'), ...options });
+    if (tls === null) return openRequest(`http://${address}`, options);
+    return openRequest(`https://${address}`, { ...clientOptions(tls, 'agent'), ...options });
   }
 
   private async send(text: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {

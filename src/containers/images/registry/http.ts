@@ -2,11 +2,10 @@
  * HTTP requests to registries. Redirects are followed, without credentials if they lead to another origin. Plain HTTP
  * is allowed only for this machine and configured hosts, which may also have HTTPS.
  */
-import { Agent as HttpAgent, type IncomingMessage } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { timerMs } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
-import { requestResponse } from '../../../platform/tls/http-request.js';
+import { createPool, requestResponse } from '../../../platform/tls/http-request.js';
 import { proxyFor, routeTo } from '../../../platform/tls/proxy.js';
 
 export interface RegistryRequest {
@@ -50,8 +49,8 @@ function isPlainServer(error: unknown): boolean {
 }
 
 export class RegistryHttp {
-  private readonly http = new HttpAgent({ keepAlive: true });
-  private readonly https = new HttpsAgent({ keepAlive: true });
+  private readonly http = createPool(false);
+  private readonly https = createPool(true);
   private readonly urls = new Map<string, URL>();
 
   constructor(

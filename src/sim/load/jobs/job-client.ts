@@ -1,12 +1,11 @@
 /** Requests to the master's HTTP API of jobs, over a pool of persistent connections. */
-import { Agent, type IncomingMessage } from 'node:http';
-import { Agent as TlsAgent } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { createBackoff } from '../../../base/backoff.js';
 import { sleep } from '../../../base/wait.js';
 import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import { ownerKeyFor } from '../../../platform/system/socket-owners.js';
-import { requestResponse } from '../../../platform/tls/http-request.js';
+import { createPool, requestResponse } from '../../../platform/tls/http-request.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { countReceived, countSent, type WorkerContext } from '../worker-context.js';
 
@@ -32,7 +31,7 @@ const MAX_REASON_LENGTH = 300;
 /** `userSecret`: each user authenticates as the principal of that name, with this secret. */
 export function createJobClient(context: WorkerContext, userSecret: string | null): JobClient {
   const { tls = null } = context;
-  const agent = tls === null ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true });
+  const agent = createPool(tls !== null);
   const closing = new AbortController();
   let retries = 0;
   let ownerKey: Record<string, string> | undefined;
