@@ -488,9 +488,9 @@ export interface MasterJson {
   readonly state: 'leading' | 'standby' | 'missing';
   /** Null: it has not responded. */
   readonly release: string | null;
-  /** Whether it has the ACLs of the leader. Null: it has not responded, or is older than 0.3.0. */
+  /** Whether it has the ACLs of the leader. Null: it has not responded. */
   readonly same_acls: boolean | null;
-  /** Only of the leader, since 0.6.0. Without ACLs everything is allowed. */
+  /** Only of the leader. Without ACLs everything is allowed. */
   readonly has_acls?: boolean;
   /** When it was last in the election. */
   readonly seen_time: number;
