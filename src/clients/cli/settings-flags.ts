@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { SettingsSource } from '../../daemon/reload.js';
 import { type Config, flagDeclarations, loadConfig, type Settings } from '../../daemon/settings/config.js';
-import { type ValueType, readValue, type Warn } from '../../platform/settings/setting.js';
+import type { ValueType } from '../../platform/settings/setting.js';
 import type { CommandContext } from './context.js';
 
 /** Inserted before the `--` of `mete run -- COMMAND`. */
@@ -30,7 +30,7 @@ export function configOf<S extends Settings>(
 ): Config<S> {
   const { config, ...given } = flags;
   const file = typeof config === 'string' ? config : undefined;
-  return loadConfig(settings, given, context.environment, file, warnOn(context));
+  return loadConfig(settings, given, context.environment, file, (text) => context.err(`mete: warning: ${text}`));
 }
 
 /** Where a daemon reads its settings again. */
@@ -43,13 +43,7 @@ export function sourceOf<S extends Settings>(
   return { file: typeof config === 'string' ? config : undefined, read: () => configOf(settings, flags, context) };
 }
 
-function warnOn({ err }: CommandContext): Warn {
-  return (text) => {
-    err(`mete: warning: ${text}`);
-  };
-}
-
 /** A commander parser for a flag with values of this type. It throws MeteError INVALID_ARGUMENT. */
-export function flagReader<T>(kind: ValueType<T>, flag: string, context: CommandContext): (text: string) => T {
-  return (text) => readValue(kind, text, flag, warnOn(context));
+export function flagReader<T>(kind: ValueType<T>, flag: string): (text: string) => T {
+  return (text) => kind.read(text, flag);
 }

@@ -5,7 +5,6 @@ import type { ValueType } from '../../platform/settings/setting.js';
 import { TRACE_FORMATS, type TraceFormatName } from '../../sim/workloads/model/trace-formats.js';
 import type { DecimalSign } from '../../sim/workloads/model/trace-number.js';
 import type { DateOrder } from '../../sim/workloads/model/trace-time.js';
-import type { CommandContext } from './context.js';
 import { plainBlocks } from './help/format.js';
 import { flagReader } from './settings-flags.js';
 
@@ -24,32 +23,27 @@ const DECIMAL = oneOf(['.', ',']);
 const DATES = oneOf(['dmy', 'mdy', 'serial']);
 const FORMAT = oneOf(Object.keys(TRACE_FORMATS) as TraceFormatName[]);
 
-export type AddFlag = <T>(command: Command, name: string, kind: ValueType<T>, doc: string, fallback?: T) => void;
-
-/** Adds flags whose values are parsed immediately, so that errors contain the flag. */
-export function flagsOf(context: CommandContext): AddFlag {
-  return (command, name, kind, doc, fallback) => {
-    // A long list of values is printed below the options.
-    const form = kind.form.length > 40 ? '<name>' : kind.form;
-    command.option(`--${name} ${form}`, doc, flagReader(kind, `--${name}`, context), fallback);
-  };
+/** Adds a flag whose value is parsed immediately, so that errors contain the flag. */
+export function addFlag<T>(command: Command, name: string, kind: ValueType<T>, doc: string, fallback?: T): void {
+  // A long list of values is printed below the options.
+  const form = kind.form.length > 40 ? '<name>' : kind.form;
+  command.option(`--${name} ${form}`, doc, flagReader(kind, `--${name}`), fallback);
 }
 
 /** Adds the argument and flags for trace files, and the list of formats. */
-export function withTraceFiles(trace: Command, context: CommandContext): Command {
-  const flag = flagsOf(context);
+export function withTraceFiles(trace: Command): Command {
   trace.argument('<files...>');
-  flag(trace, 'format', FORMAT, 'format of the files, see below (default: detected)');
-  flag(trace, 'decimal', DECIMAL, 'decimal separator (default: detected)');
-  flag(
+  addFlag(trace, 'format', FORMAT, 'format of the files, see below (default: detected)');
+  addFlag(trace, 'decimal', DECIMAL, 'decimal separator (default: detected)');
+  addFlag(
     trace,
     'dates',
     DATES,
     'order of day and month in dates such as 03/04/2026 (default: detected); serial: numbers are days, as in spreadsheets',
   );
-  flag(trace, 'frameworks', COUNT, 'maximum number of frameworks; further users of the trace share them', 1000);
-  flag(trace, 'limit', COUNT, 'maximum number of tasks to read');
-  flag(trace, 'speed-up', ABOVE_ZERO, 'factor by which task arrivals are accelerated', 1);
+  addFlag(trace, 'frameworks', COUNT, 'maximum number of frameworks; further users of the trace share them', 1000);
+  addFlag(trace, 'limit', COUNT, 'maximum number of tasks to read');
+  addFlag(trace, 'speed-up', ABOVE_ZERO, 'factor by which task arrivals are accelerated', 1);
   return trace.addHelpText('after', () => `\n${formatsText()}`);
 }
 

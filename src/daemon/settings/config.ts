@@ -9,7 +9,6 @@ import {
   type Config,
   flagOf,
   publicName,
-  readValue,
   rejectValue,
   type Setting,
   type Settings,
@@ -36,6 +35,12 @@ function rejectUnknown(settings: Settings, fields: Fields, file: string): void {
   }
 }
 
+/** In a variable or file, a plain number is a duration only under a name that ends with the unit: `pingTimeoutMs`. */
+function withUnit({ form }: Setting<unknown>, key: string, value: unknown): unknown {
+  if (!form.startsWith('<duration') || !(typeof value === 'number' || /^[\d.]+$/.test(String(value)))) return value;
+  return /(Ms|_MS)$/.test(key) ? Number(value) : String(value);
+}
+
 /** Finds the value of a setting and its source. Empty environment variables count as unset. */
 function given(
   name: string,
@@ -52,10 +57,10 @@ function given(
   const variables = [variableOf(known), variableOf(name)];
   if (entry.mesos !== undefined) variables.push(variableOf(entry.mesos, 'MESOS'));
   const variable = variables.find((key) => environment[key] !== undefined && environment[key] !== '');
-  if (variable !== undefined) return [environment[variable], variable];
+  if (variable !== undefined) return [withUnit(entry, variable, environment[variable]), variable];
   const key = keys.find((candidate) => file.fields[candidate] !== undefined);
   if (key === undefined) return undefined;
-  const value = file.fields[key];
+  const value = withUnit(entry, key, file.fields[key]);
   const source = `${key} in ${file.path}`;
   const isPath = entry.besideFile === true && typeof value === 'string' && value !== '';
   return [isPath ? pathIn(file.path, value, source, warn) : value, source];
@@ -76,8 +81,8 @@ function pathIn(configPath: string, path: string, source: string, warn: Warn): s
 
 /**
  * Loads the configuration of a process. `flags` are the command line options by any accepted name of a setting; other
- * options are ignored. `file` is the path of a configuration file. `warn` receives warnings about probably unintended
- * values. Throws MeteError for invalid values and for unknown names in the file.
+ * options are ignored. `file` is the path of a configuration file. `warn` receives warnings about its
+ * paths. Throws MeteError for invalid values and for unknown names in the file.
  */
 export function loadConfig<S extends Settings>(
   settings: S,
@@ -91,7 +96,7 @@ export function loadConfig<S extends Settings>(
   const config: Record<string, unknown> = {};
   for (const [name, entry] of Object.entries(settings)) {
     const found = given(name, entry, flags, environment, content, warn);
-    config[name] = found === undefined ? entry.default : readValue(entry, ...found, warn);
+    config[name] = found === undefined ? entry.default : entry.read(...found);
   }
   return config as Config<S>;
 }

@@ -1,13 +1,6 @@
 /** Settings that a program gives: values with their types, or text as on the command line. */
 import { closestName } from '../../base/closest-name.js';
-import {
-  type Config,
-  readValue,
-  rejectValue,
-  type Setting,
-  type Settings,
-  spellings,
-} from '../../platform/settings/setting.js';
+import { type Config, rejectValue, type Setting, type Settings, spellings } from '../../platform/settings/setting.js';
 
 /** What a program may give for a setting of type T; structured values also as JSON. */
 export type GivenValue<T> = T extends undefined
@@ -47,10 +40,7 @@ export function readSettings<S extends Settings>(
   const config: Record<string, unknown> = {};
   for (const [name, entry] of Object.entries(settings)) {
     const key = spellings(name, entry).find((spelling) => rest.has(spelling));
-    config[name] =
-      key === undefined
-        ? (defaults[name] ?? entry.default)
-        : readValue(entry, plain(rest.get(key)), key, () => undefined);
+    config[name] = key === undefined ? (defaults[name] ?? entry.default) : entry.read(plain(rest.get(key)), key);
     if (key !== undefined) rest.delete(key);
   }
   for (const [name, value] of rest) {

@@ -35,7 +35,6 @@ export const RATE: ValueType<Rate> = {
     }
     return { count, perMs: PERIOD.read(match[2]!.trim(), source) };
   },
-  warningFor: (value) => PERIOD.warningFor?.(String(value).replace(/^.*\//, '').trim()) ?? null,
   print: ({ count, perMs }) => `${count}/${PERIOD.print(perMs)}`,
 };
 

@@ -3,7 +3,7 @@
  * (`agentPingTimeoutMs`). The public name is that of Mesos' flag if there is one (`agent_ping_timeout`, also accepted
  * as `agent-ping-timeout`), otherwise the key without its unit, since values have units.
  */
-import { MeteError, printValue } from '../../base/errors.js';
+import { MeteError } from '../../base/errors.js';
 
 /** The type of a setting's value: how it is parsed and printed. */
 export interface ValueType<T> {
@@ -11,8 +11,6 @@ export interface ValueType<T> {
   readonly form: string;
   /** Parses a value from a flag or variable (string) or from a file (JSON). Throws MeteError with field `source`. */
   readonly read: (value: unknown, source: string) => T;
-  /** Warning about a valid but probably unintended value, with a correction; null if there is none. */
-  readonly warningFor?: (value: unknown) => string | null;
   /**
    * Prints a value in the form `read` accepts. (A method, so that its parameter type stays bivariant in `Settings`.)
    */
@@ -47,19 +45,6 @@ export function optional<T>(kind: ValueType<T>, doc: string, mesos?: string): Se
 }
 
 export type Warn = (text: string) => void;
-
-/** Parses a value and warns if it is probably unintended. Throws MeteError. */
-export function readValue<T>(
-  type: Pick<ValueType<T>, 'read' | 'warningFor'>,
-  value: unknown,
-  source: string,
-  warn: Warn,
-): T {
-  const result = type.read(value, source);
-  const warning = type.warningFor?.(value) ?? null;
-  if (warning !== null) warn(`${source} ${printValue(value)}: ${warning}`);
-  return result;
-}
 
 /** Rejects a value with INVALID_ARGUMENT. `source` is the flag, variable or field it came from. */
 export function rejectValue(source: string, value: unknown, reason: string, hint: string, cause?: unknown): never {

@@ -99,24 +99,22 @@ function millisecondsOf(value: unknown): number {
   return (typeof value === 'string' ? parseDuration(value) : null) ?? NaN;
 }
 
-/** A plain number below this was probably meant as seconds. */
-const DOUBTFUL_MS = 1000;
-
-/** A duration in milliseconds: `500ms`, `15secs`, `15s`, `1.5h`; a plain number is milliseconds. */
+/**
+ * A duration in milliseconds. Text needs a unit (`500ms`, `15secs`, `1.5h`), because other programs read a plain 3600
+ * as seconds or minutes. A value of the type number is milliseconds.
+ */
 export function duration(bounds: Bounds = { min: 0 }): ValueType<number> {
   return {
     form: '<duration>',
     read(value, source) {
+      if (typeof value === 'string' && numeric(value) > 0) {
+        return rejectValue(source, value, 'it has no unit', `write ${value}s for seconds, or ${value}ms`);
+      }
       const parsed = millisecondsOf(value);
       if (Number.isFinite(parsed) && withinBounds(parsed, bounds)) return parsed;
       const reason = Number.isNaN(parsed) ? 'it is not a duration' : 'it is out of range';
       const hint = `give ${boundsText(bounds, printDuration)}, such as ${DURATION_EXAMPLES}`;
       return rejectValue(source, value, reason, hint);
-    },
-    warningFor(value) {
-      const bare = numeric(value);
-      if (!(bare > 0 && bare < DOUBTFUL_MS)) return null;
-      return `a number without a unit is milliseconds; write ${bare}s for seconds, or ${bare}ms`;
     },
     print: printDuration,
   };

@@ -102,18 +102,13 @@ test('rejects invalid values and unknown names, with their source', () => {
   assert.throws(() => loadConfig(SETTINGS, {}, {}, '/nowhere.json'), /ENOENT/);
 });
 
-test('reads a duration without a unit as milliseconds and warns below 1,000', () => {
-  const load = (flags: Record<string, unknown>, environment = {}, path?: string): [unknown, string[]] => {
-    const warnings: string[] = [];
-    return [loadConfig(SETTINGS, flags, environment, path, (text) => warnings.push(text)).pingTimeoutMs, warnings];
-  };
-  const how = 'a number without a unit is milliseconds; write 30s for seconds, or 30ms';
-  assert.deepEqual(load({ agentPingTimeout: '30' }), [30, [`--agent-ping-timeout "30": ${how}`]]);
-  assert.deepEqual(load({}, { MESOS_AGENT_PING_TIMEOUT: '30' }), [30, [`MESOS_AGENT_PING_TIMEOUT "30": ${how}`]]);
-  withFile('{"agent_ping_timeout": 30}', (path) => {
-    assert.deepEqual(load({}, {}, path), [30, [`agent_ping_timeout in ${path} 30: ${how}`]]);
-  });
-  assert.deepEqual(load({ agentPingTimeout: '30s' }), [30_000, []]);
+test('refuses a duration without a unit in flags, variables and files, unless its name has the unit', () => {
+  const load = (flags: Record<string, unknown>, environment = {}, path?: string): number =>
+    loadConfig(SETTINGS, flags, environment, path).pingTimeoutMs;
+  assert.throws(() => load({ agentPingTimeout: '3600' }), /--agent-ping-timeout "3600": it has no unit; write 3600s/);
+  assert.throws(() => load({}, { MESOS_AGENT_PING_TIMEOUT: '30' }), /MESOS_AGENT_PING_TIMEOUT "30": it has no unit/);
+  withFile('{"agent_ping_timeout": 3600}', (path) => assert.throws(() => load({}, {}, path), /it has no unit/));
+  withFile('{"pingTimeoutMs": 3600, "retry": 0}', (path) => assert.equal(load({}, {}, path), 3600));
 });
 
 test('[B1] declares flags and prints values', () => {

@@ -27,8 +27,8 @@ These are equivalent: \`{"agent_ping_timeout": "15secs"}\` in the file, \`METE_A
 \`--agent_ping_timeout=15secs\`, \`MESOS_AGENT_PING_TIMEOUT\`. Unknown flags, and unknown names in the file, are errors.
 
 Durations have a unit: \`500ms\`, \`15s\`, \`10m\`, \`1.5h\`, \`1h30m\`, or those of Mesos (\`ns\`, \`us\`, \`ms\`,
-\`secs\`, \`mins\`, \`hrs\`, \`days\`, \`weeks\`). A number without a unit is in milliseconds; below 1,000 there is a
-warning. Sizes have the units \`B\`, \`KB\`, \`MB\`, \`GB\` and \`TB\` in powers of 1024; plain numbers are bytes. If
+\`secs\`, \`mins\`, \`hrs\`, \`days\`, \`weeks\`). A number without a unit is refused, except 0.
+Sizes have the units \`B\`, \`KB\`, \`MB\`, \`GB\` and \`TB\` in powers of 1024; plain numbers are bytes. If
 the format of a value includes \`file://path\`, it can be read from a file. Boolean flags are disabled by \`--no-\`, as
 in \`--no-switch-user\`.
 

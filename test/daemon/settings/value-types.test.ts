@@ -57,7 +57,7 @@ test('limits integers, numbers and ports', () => {
   refuses(PORT, 65536, /out of range/, /0 to 65535/);
 });
 
-test('parses durations with a unit, and plain numbers as milliseconds', () => {
+test('parses durations with a unit, and the numbers of programs as milliseconds', () => {
   reads(duration(), [
     ['15secs', 15_000],
     ['500ms', 500],
@@ -72,7 +72,7 @@ test('parses durations with a unit, and plain numbers as milliseconds', () => {
     ['2s', 2_000],
     ['5m', 300_000],
     ['1.5h', 5_400_000],
-    ['1500', 1500],
+    ['0', 0],
     [1500, 1500],
   ]);
   for (const value of ['', 'secs', '5 x', '5M', '-5secs', '5secs3', '1..5secs', '1,5h', null]) {
@@ -83,11 +83,9 @@ test('parses durations with a unit, and plain numbers as milliseconds', () => {
   refuses(duration(), -1, /out of range/);
 });
 
-test('warns about a duration below 1,000 without a unit', () => {
-  const { warningFor } = duration();
-  assert.match(warningFor!('30')!, /write 30s for seconds, or 30ms/);
-  assert.match(warningFor!(999)!, /write 999s/);
-  for (const value of ['0', 0, '1000', 60_000, '30s', '30ms']) assert.equal(warningFor!(value), null);
+test('refuses a duration in text without a unit', () => {
+  refuses(duration(), '30', /no unit/, /write 30s for seconds, or 30ms/);
+  refuses(duration(), '3600', /no unit/, /write 3600s/);
 });
 
 test('prints durations in the largest unit that gives an integer', async () => {

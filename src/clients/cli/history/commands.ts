@@ -36,7 +36,7 @@ export function addHistoryCommand(program: Command, context: CommandContext): vo
     .argument('[name]', 'only a job, or a task by its id or name')
     .option('--since <time>', "monday, yesterday, march, '2026-03-01 22:00', or 7d")
     .option('--until <time>', 'the same; a day or month means its beginning')
-    .option('--by <group>', `sum up by ${GROUPINGS.join(', ')}`, flagReader(oneOf(GROUPINGS), '--by', context))
+    .option('--by <group>', `sum up by ${GROUPINGS.join(', ')}`, flagReader(oneOf(GROUPINGS), '--by'))
     .option('--role <role>', 'only a role, and those below it')
     .option('--user <user>', 'only a principal; without authentication, a user')
     .option('--framework <framework>', 'only a framework: its id or name')
@@ -45,12 +45,12 @@ export function addHistoryCommand(program: Command, context: CommandContext): vo
     .option(
       '--prices <prices>',
       "per hour, as 'cpus:0.04;mem:0.005' (mem: 1 GB); default: those of the master",
-      flagReader(PRICES, '--prices', context),
+      flagReader(PRICES, '--prices'),
     )
     .option(
       '--limit <n>',
       `maximum number of rows (default: ${SHOWN_ROWS} in a table, otherwise all)`,
-      flagReader(integer({ min: 1 }), '--limit', context),
+      flagReader(integer({ min: 1 }), '--limit'),
     )
     .option('--all', 'no maximum, unless --limit sets one');
   withOutput(withClientFlags(command), context, 'print as JSON', [...OUTPUT_FORMATS, 'csv'])

@@ -51,7 +51,7 @@ const OTHERWISE: readonly string[] = [
 const ASKING_FOR_JOB: readonly string[] = ['health', 'secrets', 'killTimeout', 'minRuntime'];
 /** The inner fields that have the flag of their object. */
 const MAIN: ReadonlySet<string> = new Set(['health.type', 'notify.url', 'warning.signal']);
-/** Fields whose flags also take a number of milliseconds. */
+/** Fields whose flags are read as durations of settings. */
 const TIME_LIMITS: readonly string[] = ['timeout', 'duration'];
 const EXAMPLES: Readonly<Record<string, string>> = {
   '--constraint': 'rack=r1',

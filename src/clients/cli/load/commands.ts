@@ -43,7 +43,7 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
       const { findHighestRate } = await import('./load.js');
       done(await findHighestRate(scenario, configOf(LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
     });
-  withTraceFiles(withSettings(load.command('trace'), TRACE_LOAD_SETTINGS), context)
+  withTraceFiles(withSettings(load.command('trace'), TRACE_LOAD_SETTINGS))
     .description('submit the tasks of a trace file to a real master, in real time')
     .action(async (files: string[], given: Flags & TraceFileFlags) => {
       const { format, decimal, dates, frameworks, limit, speedUp, ...flags } = given;

@@ -16,11 +16,7 @@ export function addMemberCommands(program: Command, context: CommandContext): vo
     .addOption(new Option('--agent', 'admit any number of machines as agents').conflicts(['operator', 'reader']))
     .addOption(new Option('--operator', 'admit an operator, who may do everything').conflicts('reader'))
     .option('--reader', 'admit a reader of the cluster and its metrics, such as Prometheus')
-    .option(
-      '--ttl <duration>',
-      'how long the token lasts (default: 24hrs)',
-      flagReader(duration({ min: 1 }), '--ttl', context),
-    )
+    .option('--ttl <duration>', 'how long the token lasts (default: 24hrs)', flagReader(duration({ min: 1 }), '--ttl'))
     .option('--json', 'print the token, the address and the end of the token as JSON')
     .action(async (name: string | undefined, flags: InviteFlags) => {
       await (await import('./members.js')).invite(name, flags, context);

@@ -29,7 +29,7 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
     .option(
       '--max-grace-period <duration>',
       'upper bound of the time between SIGTERM and SIGKILL of a task, and of the time that services get to move',
-      flagReader(duration(), '--max-grace-period', context),
+      flagReader(duration(), '--max-grace-period'),
     )
     .option('--mark-gone', 'then mark the agent as gone: its volumes are given up, and it can never reregister')
     .option(...YES)

@@ -25,8 +25,8 @@ function addQuotaCommands(program: Command, context: CommandContext): void {
   withClientFlags(quota.command('set'))
     .description('set the guarantee of a role, its limit, or both; what is omitted stays unchanged')
     .argument('<role>')
-    .option(`--guarantee ${AMOUNTS.form}`, "as 'cpus:4;mem:2048', or none", flagReader(AMOUNTS, '--guarantee', context))
-    .option(`--limit ${AMOUNTS.form}`, "as 'cpus:8;mem:4096', or none", flagReader(AMOUNTS, '--limit', context))
+    .option(`--guarantee ${AMOUNTS.form}`, "as 'cpus:4;mem:2048', or none", flagReader(AMOUNTS, '--guarantee'))
+    .option(`--limit ${AMOUNTS.form}`, "as 'cpus:8;mem:4096', or none", flagReader(AMOUNTS, '--limit'))
     .option(
       '--force',
       'accept guarantees above the capacity of the cluster, limits below current consumption, and unknown resources',
@@ -57,7 +57,7 @@ function addWeightCommands(program: Command, context: CommandContext): void {
   withClientFlags(weight.command('set'))
     .description('set the weight of a role: with 2 it gets twice the share of a role with 1')
     .argument('<role>')
-    .argument('<weight>', 'a positive number', flagReader(number({ min: 1e-6 }), 'weight', context))
+    .argument('<weight>', 'a positive number', flagReader(number({ min: 1e-6 }), 'weight'))
     .option(...DRY_RUN)
     .option(...JSON_CHANGES)
     .action(async (role: string, value: number, flags: ChangeFlags) => {
@@ -85,7 +85,7 @@ function addMaintenanceCommands(program: Command, context: CommandContext): void
     .option(
       '--duration <duration>',
       'default: that of its schedule, or unlimited',
-      flagReader(duration(), '--duration', context),
+      flagReader(duration(), '--duration'),
     )
     .action(async (texts: string[], flags: ScheduleFlags) => {
       await (await import('./maintenance.js')).scheduleMaintenance(texts, flags, context);

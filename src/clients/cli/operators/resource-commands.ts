@@ -50,7 +50,7 @@ export function addVolumeCommands(program: Command, context: CommandContext): vo
   addVerb(group, 'create', 'create a volume on disk that is reserved for a role')
     .argument('<role>')
     .argument('<volume>', 'its id')
-    .argument('<size>', 'its size in MB, or with a unit as 10G', flagReader(megabytes({ min: 0.001 }), 'size', context))
+    .argument('<size>', 'its size in MB, or with a unit as 10G', flagReader(megabytes({ min: 0.001 }), 'size'))
     .option('--path <path>', 'path in the sandboxes of tasks (default: the id)')
     .action(async (agent: string, role: string, volume: string, sizeMb: number, flags: VolumeFlags) => {
       await (await import('./volumes.js')).createVolume([agent, role, volume, sizeMb], flags, context);

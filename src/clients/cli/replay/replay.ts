@@ -130,8 +130,8 @@ function printDigests(path: string, flags: ReplayFlags, context: CommandContext)
 }
 
 /** Parses a start time; returns milliseconds since the first event. */
-function timeOf(text: string, startMs: number, context: CommandContext): number {
-  if (!/^\d{4}-/.test(text)) return flagReader(SPAN, '--at', context)(text);
+function timeOf(text: string, startMs: number): number {
+  if (!/^\d{4}-/.test(text)) return flagReader(SPAN, '--at')(text);
   const date = parseTime(text);
   if (!Number.isNaN(date)) return date - startMs;
   const hint = 'write 2026-12-18T12:00:00Z, or a time since the first event as 90secs';
@@ -146,7 +146,7 @@ async function showSteps(path: string, flags: ReplayFlags, context: CommandConte
   };
   const open = (): ReplayStepper => createReplayStepper(openReplay(path, factory));
   const start = (walk: ReplayStepper): ReplayStepper => {
-    const atMs = at === undefined ? 0 : timeOf(at, walk.replay.startMs, context);
+    const atMs = at === undefined ? 0 : timeOf(at, walk.replay.startMs);
     walk.skipWhile((next) => next.number < fromEvent || next.atMs < atMs);
     return walk;
   };
@@ -260,7 +260,7 @@ function explain(path: string, flags: ReplayFlags, context: CommandContext): num
   const { factory } = replayEngine(flags, context);
   const { explain: subject = '', fromEvent, at } = flags;
   const first = openReplayWithProgress(path, factory);
-  const atMs = at === undefined ? undefined : timeOf(at, first.startMs, context);
+  const atMs = at === undefined ? undefined : timeOf(at, first.startMs);
   first.close();
   const lines = explainOffers(() => openReplayWithProgress(path, factory), subject, { fromEvent, atMs });
   if (lines === null) {
@@ -283,7 +283,7 @@ async function serveReplay(path: string, flags: ReplayFlags, context: CommandCon
   if (fromEvent !== undefined) await position.move({ event: fromEvent });
   else if (at !== undefined) {
     const { startMs } = position.replay;
-    await position.move({ atMs: startMs + timeOf(at, startMs, context) });
+    await position.move({ atMs: startMs + timeOf(at, startMs) });
   }
   warnAboutOtherRules(position.replay, context);
 

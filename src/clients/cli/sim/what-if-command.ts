@@ -14,7 +14,7 @@ const TEN_MINUTES = 600_000;
 
 export function addWhatIfCommand(sim: Command, context: CommandContext, done: (code: number) => void): void {
   const after = new Option('--after <duration>', 'virtual time to simulate').default(TEN_MINUTES, '10mins');
-  after.argParser(flagReader(TIME, '--after', context));
+  after.argParser(flagReader(TIME, '--after'));
   const whatIfCommand = withSettings(sim.command('what-if'), ENGINE_SETTINGS)
     .description('simulate changes of a running cluster and show their effect on allocations and offers; read-only')
     .option(

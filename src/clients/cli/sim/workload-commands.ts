@@ -10,7 +10,7 @@ import { duration, integer, number, oneOf, TEXT } from '../../../platform/settin
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { contextBeside, divertConsole } from '../result-files.js';
-import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';
+import { addFlag, withTraceFiles } from '../trace-flags.js';
 import type { SimulationFlags, ResultFlags } from './flags.js';
 import { withoutPreemptionFlags, withPreemptionFlags } from './preemption-flags.js';
 import type { SyntheticFlags, TraceFlags } from './run-workload.js';
@@ -49,20 +49,20 @@ function withResults(command: Command): Command {
     .option('--html <file>', 'write a report with charts to this file');
 }
 
-function simulationCommand(sim: Command, flag: AddFlag, name: string, about: string): Command {
+function simulationCommand(sim: Command, name: string, about: string): Command {
   const command = withResults(withSettings(sim.command(name), ENGINE_SETTINGS))
     .description(about)
     .option('--agents <n|groups>', "number of agents, or groups as '20*cpus:16;mem:65536'; repeatable", collect)
     .option('--weight <role=n>', 'weight of a role; repeatable', collect)
     .option('--quota <role=resources>', "quota guarantee of a role, as 'ads=cpus:100;mem:4096'; repeatable", collect);
-  flag(command, 'racks', COUNT, 'number of racks that the agents are spread over (default: 10)');
-  flag(command, 'until', TIME, 'stop the simulation after this virtual time');
-  flag(command, 'usage-half-life', HALF_LIFE, 'with --policy usage: half-life of past use (default: 1days)');
-  flag(command, 'offer-flow', oneOf(OFFER_FLOWS), 'flow of offers, as in mete master (default: mete)');
-  flag(command, 'forecasts', TIME, 'check forecasts of mete why against the simulation, one at each interval');
-  flag(command, 'seed', SEED, 'random seed', 1);
-  flag(command, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
-  flag(command, 'overstate', FACTOR, 'with --policy plan: users state up to n times the duration of a job');
+  addFlag(command, 'racks', COUNT, 'number of racks that the agents are spread over (default: 10)');
+  addFlag(command, 'until', TIME, 'stop the simulation after this virtual time');
+  addFlag(command, 'usage-half-life', HALF_LIFE, 'with --policy usage: half-life of past use (default: 1days)');
+  addFlag(command, 'offer-flow', oneOf(OFFER_FLOWS), 'flow of offers, as in mete master (default: mete)');
+  addFlag(command, 'forecasts', TIME, 'check forecasts of mete why against the simulation, one at each interval');
+  addFlag(command, 'seed', SEED, 'random seed', 1);
+  addFlag(command, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
+  addFlag(command, 'overstate', FACTOR, 'with --policy plan: users state up to n times the duration of a job');
   return command.option(
     '--with-master',
     'with --policy plan: simulate the whole master, not only the scheduler; slower',
@@ -70,8 +70,7 @@ function simulationCommand(sim: Command, flag: AddFlag, name: string, about: str
 }
 
 export function addWorkloadCommands(sim: Command, context: CommandContext, done: (code: number) => void): void {
-  const flag = flagsOf(context);
-  simulationCommand(sim, flag, 'workload', 'simulate a built-in workload; without a name, list them')
+  simulationCommand(sim, 'workload', 'simulate a built-in workload; without a name, list them')
     .argument('[name]')
     .action(async (name: string | undefined, flags: SimulationFlags) => {
       const { simulatePreset } = await import('./run-workload.js');
@@ -106,26 +105,30 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
     });
   const synthetic = simulationCommand(
     sim,
-    flag,
     'synthetic',
     'simulate generated jobs with the statistics of published real clusters',
   );
-  flag(synthetic, 'tasks', COUNT, 'total number of tasks', 10_000);
-  flag(synthetic, 'frameworks', COUNT, 'number of frameworks', 20);
-  flag(synthetic, 'roles', COUNT, 'number of roles', 5);
-  flag(synthetic, 'branches', COUNT, 'number of parent roles in the role hierarchy (default: no hierarchy)');
-  flag(synthetic, 'load', ABOVE_ZERO, 'mean demand for the scarcest resource, as a fraction of the cluster', 0.8);
-  flag(synthetic, 'task-length', TIME, 'mean duration of tasks (default: 100mins)');
-  flag(synthetic, 'max-job-tasks', COUNT, 'maximum number of tasks in a job (default: 6000)');
-  for (const [name, kind] of Object.entries(TRAIT_SETTINGS)) flag<unknown>(synthetic, name, kind, kind.doc);
+  addFlag(synthetic, 'tasks', COUNT, 'total number of tasks', 10_000);
+  addFlag(synthetic, 'frameworks', COUNT, 'number of frameworks', 20);
+  addFlag(synthetic, 'roles', COUNT, 'number of roles', 5);
+  addFlag(synthetic, 'branches', COUNT, 'number of parent roles in the role hierarchy (default: no hierarchy)');
+  addFlag(synthetic, 'load', ABOVE_ZERO, 'mean demand for the scarcest resource, as a fraction of the cluster', 0.8);
+  addFlag(synthetic, 'task-length', TIME, 'mean duration of tasks (default: 100mins)');
+  addFlag(synthetic, 'max-job-tasks', COUNT, 'maximum number of tasks in a job (default: 6000)');
+  for (const [name, kind] of Object.entries(TRAIT_SETTINGS)) addFlag<unknown>(synthetic, name, kind, kind.doc);
   synthetic.action(async (flags: SyntheticFlags) => {
     const { simulateSynthetic } = await import('./run-workload.js');
     done(simulateSynthetic(flags, contextBeside(flags, context)));
   });
-  const trace = simulationCommand(sim, flag, 'trace', 'simulate the jobs of a trace file');
-  flag(trace, 'samples', TEXT, 'with --policy plan: parts to simulate, by the number of jobs before them, as 0,5000');
-  flag(trace, 'sample-size', COUNT, 'number of jobs in each part (default: 1024)');
-  withTraceFiles(trace, context).action(async (files: string[], flags: TraceFlags) => {
+  const trace = simulationCommand(sim, 'trace', 'simulate the jobs of a trace file');
+  addFlag(
+    trace,
+    'samples',
+    TEXT,
+    'with --policy plan: parts to simulate, by the number of jobs before them, as 0,5000',
+  );
+  addFlag(trace, 'sample-size', COUNT, 'number of jobs in each part (default: 1024)');
+  withTraceFiles(trace).action(async (files: string[], flags: TraceFlags) => {
     const { simulateTrace } = await import('./run-workload.js');
     done(await simulateTrace(files, flags, contextBeside(flags, context)));
   });

@@ -43,7 +43,7 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
     .option('--headers', 'name the task before its output also in a file or a pipe')
     .option('--stderr', 'print stderr instead of stdout')
     .option(...PREVIOUS)
-    .option('-n, --tail <lines>', 'print only the last lines', flagReader(integer({ min: 0 }), '--tail', context))
+    .option('-n, --tail <lines>', 'print only the last lines', flagReader(integer({ min: 0 }), '--tail'))
     .option('--since <time|duration>', 'leave out rotated files that were last written to before this time')
     .action(async (texts: string[], flags: LogFlags) => {
       const { printLogs } = await import('./logs.js');
@@ -80,7 +80,7 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
     .option(
       '--grace-period <duration>',
       'time between SIGTERM and SIGKILL of a task (default: set by its framework)',
-      flagReader(duration(), '--grace-period', context),
+      flagReader(duration(), '--grace-period'),
     )
     .option('--no-wait', 'do not wait for the end of the tasks')
     .option('--dry-run', 'print what would be killed')

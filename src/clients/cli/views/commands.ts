@@ -51,7 +51,7 @@ export function addViewCommands(program: Command, context: CommandContext): void
           ? cancellable(({ signal }) => watch(view, flags, context, signal))
           : show(view, flags, context),
       );
-    if (view.name === 'tasks') addTaskFilters(command, context);
+    if (view.name === 'tasks') addTaskFilters(command);
     if (view.name === 'agents') command.option('--devices', 'list each GPU or other device, and the task that has it');
   }
 }

@@ -31,7 +31,7 @@ export const DEFAULT_LIMIT = 1000;
 /** The largest number that masters accept. */
 const UNLIMITED = 999_999_999;
 
-export function addTaskFilters(command: Command, context: CommandContext): Command {
+export function addTaskFilters(command: Command): Command {
   return command
     .option('--state <state>', 'only tasks in a state, such as failed or running; repeatable', collect)
     .option('--framework <framework>', 'only tasks of a framework: its id, a part of it, or its name')
@@ -40,7 +40,7 @@ export function addTaskFilters(command: Command, context: CommandContext): Comma
     .option(
       '--limit <n>',
       `maximum number of tasks, newest first (default: ${DEFAULT_LIMIT})`,
-      flagReader(integer({ min: 1, max: UNLIMITED }), '--limit', context),
+      flagReader(integer({ min: 1, max: UNLIMITED }), '--limit'),
     )
     .option('--all', 'no maximum, unless --limit sets one');
 }

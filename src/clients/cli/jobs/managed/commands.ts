@@ -70,7 +70,7 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
   withClientFlags(program.command('scale'))
     .description('change the number of instances of a job')
     .argument('<name>')
-    .argument('<count>', 'number of instances', flagReader(integer({ min: 0, max: 100_000 }), 'count', context))
+    .argument('<count>', 'number of instances', flagReader(integer({ min: 0, max: 100_000 }), 'count'))
     .option(...JSON_CHANGES)
     .action(async (name: string, count: number, flags: JobFlags) => {
       await (await import('./change.js')).changeJobs('scale', [name], { count }, flags, context);
@@ -94,7 +94,7 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
         await (await import('./change.js')).changeJobs(verb, names, {}, flags, context);
       });
   }
-  const target = flagReader(oneOf(SIGNAL_TARGETS), '--target', context);
+  const target = flagReader(oneOf(SIGNAL_TARGETS), '--target');
   withClientFlags(program.command('signal'))
     .description('send a signal to the commands of running jobs')
     .argument('<signal>', 'such as USR1')
@@ -107,7 +107,7 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
   withClientFlags(program.command('rollback'))
     .description('return services to their last healthy version')
     .argument('<name...>')
-    .option('--to <revision>', 'one of those that mete job lists', flagReader(integer({ min: 1 }), '--to', context))
+    .option('--to <revision>', 'one of those that mete job lists', flagReader(integer({ min: 1 }), '--to'))
     .option(...TAKE_OVER)
     .option(...JSON_CHANGES)
     .action(async (names: string[], flags: JobFlags) => {
@@ -126,14 +126,14 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
     .summary('wait for jobs to end')
     .description('wait until jobs have ended, or all instances of services are healthy; exit with 1 on failure')
     .argument('<name...>')
-    .option('--timeout <duration>', 'default: none', flagReader(duration({ min: 1 }), '--timeout', context))
+    .option('--timeout <duration>', 'default: none', flagReader(duration({ min: 1 }), '--timeout'))
     .action(async (names: string[], flags: WaitFlags) => {
       done(await (await import('./change.js')).waitForJobs(names, flags, context));
     });
 }
 
 function addServicesCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
-  const format = flagReader(oneOf(BALANCERS), '--format', context);
+  const format = flagReader(oneOf(BALANCERS), '--format');
   withOutput(withClientFlags(program.command('services')), context)
     .summary('list the addresses of services, or configure a load balancer')
     .description('list healthy instances of services, or configure a load balancer (docs/operate/load-balancers.md)')
