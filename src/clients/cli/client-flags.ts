@@ -14,6 +14,7 @@ import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
 import type { CommandContext } from './context.js';
 import { type ChosenContext, chooseContext, hasCredential, withCertificates } from './contexts/choose-cluster.js';
 import { clientFor, type MasterClient } from './master-client.js';
+import { configOf } from './settings-flags.js';
 
 export interface ClientFlags extends Partial<SavedContext> {
   readonly context?: string;
@@ -76,7 +77,7 @@ export function contextOf(flags: ClientFlags, { environment }: CommandContext): 
 /** The credential in flags, environment or context; null: none. Throws MeteError INVALID_ARGUMENT. */
 export function credentialOf(flags: ClientFlags, context: CommandContext): PrincipalSecret | null {
   const { principal, secretFile, credential } = flags;
-  const given = loadConfig(CLIENT_ACCESS, { principal, secretFile, credential }, context.environment, undefined);
+  const given = configOf(CLIENT_ACCESS, { principal, secretFile, credential }, context);
   const config = hasCredential(given) ? given : (contextOf(flags, context) ?? given);
   return credentialOfClient(config, (text) => warnOnce(context, text));
 }

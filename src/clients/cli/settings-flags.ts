@@ -1,7 +1,10 @@
 /** Command line flags for a table of settings, and the resulting configuration. */
 import type { Command } from 'commander';
+import type { Fields } from '../../base/fields.js';
 import type { SettingsSource } from '../../daemon/reload.js';
 import { type Config, flagDeclarations, loadConfig, type Settings } from '../../daemon/settings/config.js';
+import { readCredential } from '../../platform/settings/credentials.js';
+import { PATH } from '../../platform/settings/value-types.js';
 import type { ValueType } from '../../platform/settings/setting.js';
 import type { CommandContext } from './context.js';
 
@@ -22,6 +25,25 @@ export function withSettings(command: Command, settings: Settings): Command {
   return command.option('--config <file>', 'JSON file with settings, as {"engine": "typescript"}');
 }
 
+/**
+ * The environment without a file of a credential that flags replace. Such a file takes precedence over a principal and
+ * its secret, so a command would otherwise act as another principal than the one that its flags name.
+ */
+function belowFlags(
+  { principal, secretFile }: Fields,
+  environment: CommandContext['environment'],
+): CommandContext['environment'] {
+  const { METE_CREDENTIAL: own, MESOS_CREDENTIAL: ofMesos, ...others } = environment;
+  const path = own || ofMesos;
+  if (!path || (principal ?? secretFile) === undefined) return environment;
+  if (secretFile !== undefined) return others;
+
+  const source = own ? 'METE_CREDENTIAL' : 'MESOS_CREDENTIAL';
+  return readCredential(PATH.read(path, source), source, () => undefined).principal === principal
+    ? environment
+    : others;
+}
+
 /** Loads the configuration from flags, environment and file. Throws MeteError INVALID_ARGUMENT. */
 export function configOf<S extends Settings>(
   settings: S,
@@ -30,7 +52,8 @@ export function configOf<S extends Settings>(
 ): Config<S> {
   const { config, ...given } = flags;
   const file = typeof config === 'string' ? config : undefined;
-  return loadConfig(settings, given, context.environment, file, (text) => context.err(`mete: warning: ${text}`));
+  const environment = belowFlags(given, context.environment);
+  return loadConfig(settings, given, environment, file, (text) => context.err(`mete: warning: ${text}`));
 }
 
 /** Where a daemon reads its settings again. */

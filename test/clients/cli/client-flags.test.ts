@@ -1,10 +1,12 @@
 /** Where commands find the certificates for the master and its agents. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { accessOf, type ClientFlags, clientOf } from '../../../src/clients/cli/client-flags.js';
+import { configOf } from '../../../src/clients/cli/settings-flags.js';
+import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
 import { meteIn } from './run-mete.js';
 import { commandContext } from '../../builders.js';
 
@@ -27,14 +29,34 @@ test('--tls-verify applies to the master of a context', async (t) => {
   assert.equal(accessIn(environment, { tlsVerify: 'none' }).tls?.verify, 'none');
 });
 
-test('a command prints a warning once, although it connects to the master and to agents', () => {
+/** The paths of files with these contents, in a folder that lasts for the test. */
+function filesWith(t: TestContext, mode: number, ...texts: string[]): string[] {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-flags-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return texts.map((text, i) => {
+    const path = join(directory, String(i));
+    writeFileSync(path, text);
+    chmodSync(path, mode);
+    return path;
+  });
+}
+
+test('a command prints a warning once, although it connects to the master and to agents', (t) => {
   const printed: string[] = [];
-  const environment = { LIBPROCESS_SSL_ENABLED: '1' };
-  const context = commandContext({ environment, err: (line) => void printed.push(line) });
-  clientOf({ master: 'm:5050' }, context);
-  accessOf({ master: 'm:5050' }, context);
-  assert.deepEqual(
-    printed.map((line) => line.split(',')[0]),
-    ['mete: certificates are not verified'],
-  );
+  const [credential] = filesWith(t, 0o644, 'ann s1');
+  const context = commandContext({ environment: {}, err: (line) => void printed.push(line) });
+  clientOf({ master: 'm:5050', credential }, context);
+  accessOf({ master: 'm:5050', credential }, context);
+  assert.equal(printed.length, 1);
+  assert.match(printed[0]!, /is accessible to others/);
+});
+
+test('flags that name another credential win over METE_CREDENTIAL', (t) => {
+  const [ofOps, secretFile] = filesWith(t, 0o600, 'ops s1', 's2');
+  const environment = { METE_MASTER: 'm:5050', METE_CREDENTIAL: ofOps! };
+  const ann = { principal: 'ann', secretFile };
+  assert.deepEqual(accessIn(environment, ann).credential, { principal: 'ann', secret: 's2' });
+  assert.equal(accessIn(environment, { principal: 'ann' }).credential, null);
+  assert.deepEqual(accessIn(environment, { principal: 'ops' }).credential, { principal: 'ops', secret: 's1' });
+  assert.equal(configOf(RUN_SETTINGS, ann, commandContext({ environment })).credential, undefined);
 });
