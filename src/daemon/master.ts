@@ -36,7 +36,6 @@ import { Opened } from './opened.js';
 import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
-import { rotateJournal } from '../platform/runner/journal.js';
 
 /** A leader that has lost its agents may have lost its shared folder, too, and must still give way. */
 const RESTART_FLUSH_MS = 5000;
@@ -212,7 +211,6 @@ async function startIn(
     log('warn', 'restarting the master', { reason });
     try {
       await former.close(RESTART_FLUSH_MS);
-      if (config.journal !== undefined) rotateJournal(config.journal);
       master = await start(config.port || former.masterInfo.port);
 
       // A reload may have come meanwhile.

@@ -307,7 +307,7 @@ export const MASTER_SETTINGS = {
     'send only the fields of Mesos 1.11 in the v1 scheduler and operator APIs (docs/mesos/compatibility.md)',
   ),
   webuiDir: optional(PATH, 'directory of the web UI; default: the built-in one', 'webui_dir'),
-  journal: optional(PATH, 'record all events in this file, for mete replay'),
+  journal: optional(PATH, 'record all events in this file, for mete replay; the former one becomes PATH.1'),
   ...ENGINE_SETTINGS,
   ...TRANSPORT_SETTINGS,
   ...LOG_SETTINGS,

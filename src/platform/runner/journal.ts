@@ -3,7 +3,17 @@
  * any effect is performed, so the journal explains everything that other processes have seen, even after the process
  * was killed. The sync policy decides how much a crash of the machine can lose.
  */
-import { closeSync, fchmodSync, fstatSync, fsyncSync, openSync, writeFileSync, renameSync } from 'node:fs';
+import {
+  closeSync,
+  fchmodSync,
+  fstatSync,
+  fsyncSync,
+  openSync,
+  realpathSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { frameOf, JOURNAL_VERSION, type JournalHeader, MAGIC, packValue } from './journal-format.js';
@@ -32,13 +42,14 @@ const DEFAULT_BUFFER_LIMIT = 4096;
 const DEFAULT_SYNC_MS = 1000;
 
 /**
- * Starts a journal; replaces an existing file. Throws MeteError JOURNAL_FAILED if the file cannot be written, here and
- * later: the process must not continue without its journal.
+ * Starts a journal; an existing one becomes `PATH.1`. Throws MeteError JOURNAL_FAILED if the file cannot be written,
+ * here and later: the process must not continue without its journal.
  */
 export function createJournal<Event>(options: JournalOptions): Journal<Event> {
   const { path, sync = 'interval', syncMs = DEFAULT_SYNC_MS, bufferLimit = DEFAULT_BUFFER_LIMIT } = options;
   const nowMs = options.nowMs ?? (() => performance.now());
   const counters = { events: 0, bytes: 0, writes: 0, syncs: 0 };
+  guard(path, () => keepFormer(path));
   let file: number | null = guard(path, () => openPrivate(path));
   let waiting: Event[] = [];
   let syncedMs = nowMs();
@@ -105,9 +116,14 @@ function guard<T>(path: string, act: () => T): T {
   }
 }
 
-/** Keeps a closed journal as `PATH.1`, since a new one overwrites the file. Throws MeteError JOURNAL_FAILED. */
-export function rotateJournal(path: string): void {
-  guard(path, () => renameSync(path, `${path}.1`));
+/** A supervisor restarts a crashed process at once, and the journal of that crash is the one that is needed. */
+function keepFormer(path: string): void {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true || stats.size === 0) return;
+
+  // A symbolic link may lead to a larger disk, and must stay.
+  const real = realpathSync(path);
+  renameSync(real, `${real}.1`);
 }
 
 /** A journal has the variables of tasks. A file that exists already may be open to other accounts. */

@@ -1,6 +1,15 @@
 /** Journals: round trip, truncated tails, and equal digests of replays. */
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -122,6 +131,16 @@ test('reports another version, a missing file and an unwritable file', () => {
   assert.throws(() => openJournal(path), /INVALID_JOURNAL.*version 99/);
   assert.throws(() => openJournal(join(folder, 'nowhere')), /INVALID_JOURNAL.*ENOENT/);
   assert.throws(() => createJournal({ path: join(folder, 'no', 'such'), header }), /JOURNAL_FAILED.*ENOENT/);
+});
+
+test('a new journal keeps the former one, also behind a symbolic link', () => {
+  const path = write([['crash']]);
+  write([['restart']], { path });
+  assert.deepEqual([read(`${path}.1`).events, read(path).events], [['crash'], ['restart']]);
+
+  symlinkSync(path, `${path}-link`);
+  write([['linked']], { path: `${path}-link` });
+  assert.deepEqual([read(`${path}.1`).events, read(path).events], [['restart'], ['linked']]);
 });
 
 test('the checksum is CRC-32', () => {
