@@ -31,7 +31,6 @@ function collectorOf(store: ManagedImageStore, config: PlacedAgentConfiguration,
   const { imageGcConfig, dockerStoreDir } = config;
   const folder = dockerStoreDir ?? config.workDir;
   return async (excluded) => {
-    if (imageGcConfig === undefined) return;
     const { headroom } = imageGcConfig;
     try {
       if (1 - diskSpace(folder).usedShare >= headroom) return;
@@ -76,14 +75,13 @@ export async function openAgentImages(
 ): Promise<ManagedImageStore | null> {
   if (process.platform !== 'linux' || !canSwitchUser()) return null;
   const opened = await openImages(config);
-  const kept = config.imageGcConfig?.excluded ?? [];
+  const kept = config.imageGcConfig.excluded;
   const store: ManagedImageStore = {
     ...opened,
     collect: (request) => opened.collect({ ...request, excluded: [...kept, ...(request?.excluded ?? [])] }),
   };
   const collect = collectorOf(store, config, log);
-  const intervalMs = config.imageGcConfig?.intervalMs ?? Infinity;
-  const timer = startInterval(() => void collect([]), intervalMs).unref();
+  const timer = startInterval(() => void collect([]), config.imageGcConfig.intervalMs).unref();
   return {
     ...store,
     async prepare(request, signal) {

@@ -77,9 +77,10 @@ export const IMAGE_STORE_SETTINGS = {
 
 export const IMAGE_SETTINGS = {
   ...IMAGE_STORE_SETTINGS,
-  imageGcConfig: optional(
+  imageGcConfig: setting(
     IMAGE_GC,
-    'when to remove unused images (docs/run/images.md); default: only on request',
+    { headroom: DEFAULT_HEADROOM, intervalMs: DEFAULT_INTERVAL_MS, excluded: [] },
+    'when to remove unused images (docs/run/images.md)',
     'image_gc_config',
   ),
 };

@@ -26,7 +26,7 @@ test('[C90] the garbage collection of images is configured as in Mesos', () => {
   refuses(imageGcConfig, '{"image_disk_headroom": 10}', /not a number from 0 to 1/);
   refuses(imageGcConfig, '{"image_disk_watch_interval": {"nanoseconds": 5}}', /shorter than a second/);
   refuses(imageGcConfig, '{"excluded_images": [{}]}', /not an image/);
-  assert.equal(imageGcConfig.default, undefined);
+  assert.deepEqual(imageGcConfig.default, defaults, 'unused images must not fill the disk of an agent');
 });
 
 test('settings in JSON are given as text or as path; credentials for registries are not printed', () => {
@@ -42,7 +42,7 @@ test('settings in JSON are given as text or as path; credentials for registries 
     refuses(dockerConfig, join(folder, 'none'), /ENOENT/);
     reads(dockerConfig, [[relative(process.cwd(), path), '{"auths": {}}']]);
     writeFileSync(path, '{"image_disk_headroom": 0.5}');
-    assert.equal(imageGcConfig.read(relative(process.cwd(), path), '--flag')?.headroom, 0.5);
+    assert.equal(imageGcConfig.read(relative(process.cwd(), path), '--flag').headroom, 0.5);
     assert.equal(dockerConfig.print('{"auths": {"a": {"auth": "secret"}}}'), '(hidden)');
   } finally {
     rmSync(folder, { recursive: true });
