@@ -178,6 +178,14 @@ forEachSetup((setup) => {
     assert.match((await update('TimeLimit=10')).stderr, /it has ended/);
   });
 
+  test('a service keeps the output of its crashed runs in its file', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    await submit({ name: 'crashing', restart: 'always', command: 'echo "start $METE_RESTARTS"; exit 1', stdout: out });
+    await waitFor('a restart', () => /start [1-9]/.test(textOf(out)));
+    await mete('delete', ['crashing']);
+    assert.match(textOf(out), /^start 0\nstart 1\n/);
+  });
+
   test('a requeued job appends to its output, and is found by number and name after its deletion', async () => {
     const out = join(sharedDirectory(ground), 'out');
     const command = 'echo start $METE_RESTARTS; [ $METE_RESTARTS = 1 ] || sleep 600';

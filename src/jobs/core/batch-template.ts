@@ -28,7 +28,8 @@ function exportsOf(spec: JobSpec): string[] {
 }
 
 function redirectionsOf(spec: JobSpec): string[] {
-  const { stdout, stderr, append = false } = spec;
+  // The restart of a service must not erase the output that explains its crash.
+  const { stdout, stderr, append = isService(spec) } = spec;
   const lines = stdout === undefined ? [] : [redirection('stdout', wordOf(stdout, spec), !append)];
   if (stderr !== undefined) return [...lines, redirection('stderr', wordOf(stderr, spec), !append)];
   return stdout === undefined ? [] : [...lines, 'exec 2>&1'];

@@ -98,7 +98,11 @@ const BATCH_FIELDS = {
   script: optional(text('Instead of `command`: the text of a script. `args` are its arguments.')),
   stdout: optional(text('File for the output, such as `out-%j.log`; default: `stdout` in the sandbox.')),
   stderr: optional(text('File for standard error; default: that of `stdout`.')),
-  append: optional(flag('Append to the files of `stdout` and `stderr`; default: truncate them.')),
+  append: optional(
+    flag(
+      'Append to the files of `stdout` and `stderr`; default: services append, other jobs truncate them at each start.',
+    ),
+  ),
   umask: optional(text('The mask for the modes of new files, such as `027`; default: that of the agent.')),
   envPatterns: optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.')),
   indices: optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.')),
