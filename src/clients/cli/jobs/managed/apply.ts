@@ -12,6 +12,7 @@ import { readJobFile } from '../../../../jobs/files/job-file.js';
 import { readLocal, withOwnFiles, withSentFiles } from '../files/applied-files.js';
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { changeLines, printWarning } from './describe.js';
+import { checkOutputFiles } from './output-files.js';
 import { listJobs } from '../../lookup/job-list.js';
 import { checkPermitted, findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
@@ -122,6 +123,7 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   const warn = (text: string): void => context.err(`mete: ${text}`);
   const { jobs: given, remarks } = await readJobFile(path, (local, base) => readLocal(local, base, warn), role);
   reportRemarks(path, remarks, flags, context);
+  given.forEach(checkOutputFiles);
   if (flags.convert === true) {
     const converted = await Promise.all(given.map(withOwnFiles));
     context.out(JSON.stringify(converted.length === 1 ? converted[0] : converted, null, 2));

@@ -26,6 +26,7 @@ import { areSmall, type LocalFiles, PENDING_DIGEST, sendFiles, tooLarge } from '
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
+import { checkOutputFiles } from './output-files.js';
 import { changeJob, checkPermitted, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 import { submitOnce } from './submit-once.js';
 
@@ -86,7 +87,8 @@ function isAbsent(value: unknown): boolean {
 /** Throws MeteError INVALID_ARGUMENT, which names the flag. */
 function checked(fields: Fields, files: readonly JobFile[]): JobSpec {
   try {
-    return checkJob(Object.fromEntries(Object.entries({ ...fields, files }).filter(([, value]) => !isAbsent(value))));
+    const given = Object.entries({ ...fields, files }).filter(([, value]) => !isAbsent(value));
+    return checkOutputFiles(checkJob(Object.fromEntries(given)));
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     const hint = error.hint
