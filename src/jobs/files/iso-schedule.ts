@@ -10,7 +10,6 @@ const PERIOD = /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:
 const DAY_MINUTES = 24 * 60;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
@@ -123,7 +122,6 @@ export function scheduleIn(job: Fields, nowMs: number): { schedule?: string; tim
   const earlyMs = clock.getTime() - (nextMs + zone(nextMs));
   if (repeats !== '') job.remark('unsupported', 'schedule', `it would not end after ${repeats} runs`);
   else if (given === '') job.remark('ignored', 'schedule start', `the runs are at ${schedule}, not counted from now`);
-  if (earlyMs >= DAY_MS) job.remark('unsupported', 'schedule', `it would run before ${given}`);
-  else if (earlyMs >= MINUTE_MS) job.remark('ignored', 'schedule start', `the job also runs before ${given}`);
+  if (earlyMs >= MINUTE_MS) job.remark('unsupported', 'schedule', `it would run before ${given}`);
   return { schedule, ...(timezone === undefined ? {} : { timezone }) };
 }

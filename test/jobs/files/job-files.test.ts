@@ -189,14 +189,13 @@ test('repeating intervals become lines of crontab, or errors', () => {
   for (const text of ['R//PT7M', 'R//PT30S', 'R//PT90M', 'R//P2D', 'R//P', 'R/2024-01-31/P1M', 'R/2024-02-30/P1D']) {
     assert.throws(() => jobOf(every(text)), /schedule "R/, text);
   }
-  for (const text of ['R5//P1D', 'R/2030-01-01/P1D', 'R1/2030-01-01/P1D']) {
+  for (const text of ['R5//P1D', 'R/2030-01-01/P1D', 'R1/2030-01-01/P1D', 'R/2025-01-01T12:00:00Z/PT1H']) {
     assert.deepEqual(remarksOn(every(text)), ['unsupported schedule'], text);
   }
   // An export has the next run as its start.
   for (const text of ['R/2025-01-06T02:00:30Z/P1W', 'R/2025-01-28T00:30:00+01:00/P1M', 'R/2025-12-31/P1Y']) {
     assert.deepEqual(remarksOn(every(text)), [], text);
   }
-  assert.deepEqual(remarksOn(every('R/2025-01-01T12:00:00Z/PT1H')), ['ignored schedule start']);
   assert.deepEqual(jobsIn(every('R0/2024-01-01/P1D'), NOW_MS).jobs, []);
 });
 
