@@ -584,16 +584,18 @@ test('the summary names everything that was left out, renamed or replaced', asyn
   await assert.rejects(readLines('a.csv', ['0,0,10,ada,a,1,100', '0,0']), /a\.csv:2 .*2 columns, expected 7/);
 });
 
-test('serial dates of spreadsheets are read on request, and named otherwise', () =>
+test('serial dates of spreadsheets are read on request, and refused otherwise', () =>
   inFolder(async (folder) => {
     const file = join(folder, 'days.csv');
     writeFileSync(file, 'start,finish,user,cpu,mem\n46095.5,46095.75,a,1,1\n46096,46096.125,a,1,1\n');
-    assert.match((await open(file)).summary, /warning: .*serial dates[^]*--dates serial/);
+    await assert.rejects(open(file), /serial dates.*--dates serial/);
 
     const trace = await open(file, { dates: 'serial' });
     assert.deepEqual(tasksOf(trace), [
       [0, 21_600, 'a', 1, 1, 1],
       [43_200, 10_800, 'a', 1, 1, 1],
     ]);
-    assert.doesNotMatch(trace.summary + (await open('plain.csv')).summary, /warning/);
+
+    writeFileSync(file, 'start_secs,finish_secs,user,cpu,mem\n46095,46155,a,1,1\n');
+    assert.deepEqual(tasksOf(await open(file)), [[0, 60, 'a', 1, 1, 1]]);
   }));

@@ -127,10 +127,6 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   };
 }
 
-const SERIAL_WARNING =
-  'warning: the times were read as seconds, but look like serial dates (days) of a\n' +
-  'spreadsheet. If they are, set --dates serial; if not, name the unit: submit_secs';
-
 function summaryOf(format: string, found: Found): string {
   const { tasks, leftOut, notes, splitGangs, unknownColumns, renamedColumns, isLimited } = found;
   const skipped = [...leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
@@ -140,9 +136,8 @@ function summaryOf(format: string, found: Found): string {
   const pairs = [...renamedColumns].map(([name, column]) => `${name.replace(NOT_IN_NAMES, '_')} as ${column}`);
   const renamed = pairs.length === 0 ? '' : `; columns: ${pairs.join(', ')}`;
   const noted = [...notes].map(([what, count]) => `; ${what}: ${count}`);
-  const warning = found.mayBeSerial === true ? `\n${SERIAL_WARNING}` : '';
   const limit = isLimited ? '; reading stopped at --limit' : '';
-  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${renamed}${ignored}${noted.join('')}${limit}${warning}`;
+  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${renamed}${ignored}${noted.join('')}${limit}`;
 }
 
 interface Found {
@@ -155,8 +150,6 @@ interface Found {
   readonly changes: Map<string, number>;
   readonly jobNames: string[] | undefined;
   isLimited: boolean;
-  /** The times of a file could all be serial dates. */
-  mayBeSerial?: boolean;
   gangs: number;
   /** Gangs that do not fit even on idle agents. */
   splitGangs: number;
@@ -245,7 +238,10 @@ async function readAll(
         onProgress?.(lengths[i] === 0 ? 0 : (beforeBytes + readBytes) / wholeBytes, known());
       };
       await readTrace(file, format, take, { decimal, dates, note, onRead });
-      if (style?.mayBeSerial === true) found.mayBeSerial = true;
+      if (style?.mayBeSerial === true) {
+        const hint = 'add --dates serial, or name the unit in the header: submit_secs, start_secs, finish_secs';
+        throw invalid('trace', file, 'its times may be seconds, or serial dates (days) of a spreadsheet', hint);
+      }
       found.isLimited = known() >= limit;
       if (found.isLimited) break;
       beforeBytes += lengths[i]!;
