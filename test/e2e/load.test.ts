@@ -219,6 +219,15 @@ test('an interrupted test reports its measurements and stops all its processes',
   await ground.nothingButLives([]);
 });
 
+test("a test leaves the quotas of the user's master as they were", async () => {
+  const master = ['--master', await startMaster(ground, ['--registry', 'memory'])];
+  await ground.succeed(['quota', 'set', 'role-1', '--limit', 'cpus:7', ...master]);
+  const before = await ground.succeed(['quota', 'show', ...master]);
+
+  await resultOf(ground, 'quotas', [...SMALL, '--roles', '2', '--guaranteed', '0.5', ...master]);
+  assert.equal(await ground.succeed(['quota', 'show', ...master]), before);
+});
+
 test('without required credentials the test fails early with the reason', async () => {
   const secrets = join(ground.directory, 'others');
   writeFileSync(secrets, JSON.stringify({ credentials: [{ principal: 'other', secret: 'x' }] }), { mode: 0o600 });

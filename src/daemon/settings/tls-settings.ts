@@ -68,12 +68,12 @@ export function tlsFilesOf(config: TlsConfiguration, environment: Environment): 
 }
 
 /**
- * Warns if a client does not verify servers because of Mesos' variables: by default they verify nothing. With
- * `--tls-verify none` this is the user's choice.
+ * The files of a client. In Mesos, its variables verify no server by default, so a password would go to whoever
+ * intercepts the connection. Here a client verifies, unless they say not to.
  */
-export function warnIfUnverified(config: TlsConfiguration, files: TlsFiles | null, warn: Warn): void {
-  if (files?.verify !== 'none' || config.tlsVerify !== undefined) return;
-  warn('certificates are not verified, so connections can be intercepted; set LIBPROCESS_SSL_VERIFY_SERVER_CERT=1');
+export function tlsFilesOfClient(config: TlsConfiguration, environment: Environment): TlsFiles | null {
+  const stated = environment['LIBPROCESS_SSL_VERIFY_SERVER_CERT'] || environment['LIBPROCESS_SSL_VERIFY_CERT'];
+  return tlsFilesOf(config, stated ? environment : { ...environment, LIBPROCESS_SSL_VERIFY_SERVER_CERT: '1' });
 }
 
 /**
@@ -86,10 +86,9 @@ export function tlsOfClient(
   warn: Warn,
   certificate: Certificate | null = null,
 ): TlsIdentity | null {
-  const files = tlsFilesOf(config, environment);
+  const files = tlsFilesOfClient(config, environment);
   const isRequired = config.master?.type === 'addresses' && config.master.isSecure === true;
   if (files === null && !isRequired) return null;
-  warnIfUnverified(config, files, warn);
   const tls = new Tls(files ?? { curves: config.tlsCurves, requiresPurpose: config.tlsRequirePurpose }, warn);
   return certificate === null ? tls : withCertificate(tls, certificate);
 }

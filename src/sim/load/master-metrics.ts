@@ -117,6 +117,17 @@ export function checkUnused(metrics: Metrics, master: string, source: string = '
   });
 }
 
+/** The quota of a role in the v1 API; without amounts, the role has none. */
+interface QuotaJson {
+  readonly role: string;
+  readonly guarantees?: Readonly<Record<string, { value: number }>>;
+  readonly limits?: Readonly<Record<string, { value: number }>>;
+}
+
+async function updateQuotas(request: Request, configs: readonly QuotaJson[]): Promise<void> {
+  await request('/api/v1', { type: 'UPDATE_QUOTA', update_quota: { force: true, quota_configs: configs } });
+}
+
 /** Sets the quotas of the roles of a workload. Throws MeteError. */
 export async function setQuotas(request: Request, quotas: readonly RoleQuota[]): Promise<void> {
   const values = (amounts: Record<string, number>): Record<string, { value: number }> =>
@@ -124,7 +135,15 @@ export async function setQuotas(request: Request, quotas: readonly RoleQuota[]):
   const configs = quotas.map(({ role, guarantees, limits }) => {
     return { role, guarantees: values(guarantees), limits: values(limits) };
   });
-  if (configs.length === 0) return;
-  const call = { type: 'UPDATE_QUOTA', update_quota: { force: true, quota_configs: configs } };
-  await request('/api/v1', call);
+  if (configs.length > 0) await updateQuotas(request, configs);
+}
+
+/** Returns a function that gives these roles the quotas that they have now. Both throw MeteError. */
+export async function saveQuotas(request: Request, roles: readonly string[]): Promise<() => Promise<void>> {
+  const response = (await request('/api/v1', { type: 'GET_QUOTA' })) as {
+    get_quota: { status: { configs?: QuotaJson[] } };
+  };
+  const { configs = [] } = response.get_quota.status;
+  const former = roles.map((role) => configs.find((config) => config.role === role) ?? { role });
+  return () => updateQuotas(request, former);
 }

@@ -36,15 +36,12 @@ test('[B95] --tls-… replace the variables of Mesos', () => {
   assert.deepEqual([added.cert, added.requiresPurpose, added.supportsDowngrade], ['c', true, true]);
 });
 
-test('a client warns if it does not verify servers only because of the defaults of Mesos', () => {
-  const warningsOf = (config: Parameters<typeof tlsOfClient>[0], more: Record<string, string> = {}): string[] => {
-    const warnings: string[] = [];
-    tlsOfClient(config, { LIBPROCESS_SSL_ENABLED: '1', ...more }, (text) => void warnings.push(text));
-    return warnings;
-  };
-  assert.match(warningsOf({}).join(), /^certificates are not verified, .*set LIBPROCESS_SSL_VERIFY_SERVER_CERT=1$/);
-  assert.deepEqual(warningsOf({}, { LIBPROCESS_SSL_VERIFY_SERVER_CERT: '1' }), []);
-  assert.deepEqual(warningsOf({ tlsVerify: 'none' }), [], 'the user has chosen it');
+test('a client verifies servers under the variables of Mesos, unless they say not to', () => {
+  const verifyOf = (more: Record<string, string>): unknown =>
+    tlsOfClient({}, { LIBPROCESS_SSL_ENABLED: '1', ...more }, ignore)?.verify;
+  assert.equal(verifyOf({}), 'server');
+  assert.equal(verifyOf({ LIBPROCESS_SSL_VERIFY_SERVER_CERT: '0' }), 'none');
+  assert.equal(verifyOf({ LIBPROCESS_SSL_VERIFY_CERT: 'false' }), 'none');
 });
 
 test('[B95] a client uses TLS for an address with https://, a server needs a certificate', () => {

@@ -3,13 +3,19 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { rmSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg } from 'node:os';
-import { invalid } from '../../../base/errors.js';
+import { errorMessage, invalid } from '../../../base/errors.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { credentialOfClient, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
-import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
-import { checkUnused, countIdleFrameworks, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
+import { tlsFilesOf, tlsFilesOfClient } from '../../../daemon/settings/tls-settings.js';
+import {
+  checkUnused,
+  countIdleFrameworks,
+  createMasterMetrics,
+  saveQuotas,
+  setQuotas,
+} from '../../../sim/load/master-metrics.js';
 import { readSorters, SorterWatch } from '../../../sim/load/master-sorters.js';
 import type { Objective } from '../../../sim/load/objective.js';
 import { readWaitReason } from '../../../sim/load/wait-reason.js';
@@ -93,7 +99,6 @@ export async function runOneTest<T>(
   try {
     const { workDir } = processes;
     const tls = config.tls ? certificatesIn(workDir, config.tlsCurves) : tlsFilesIn(config, context.environment);
-    if (config.master !== undefined) warnIfUnverified(config, tls, warn);
     const master = await openMaster(setup, config, processes, tls, userSecret);
     // On an existing master, names need a random suffix, because another test may run at the same time.
     const nameSuffix = master.isOwn ? '' : `-${randomBytes(4).toString('hex')}`;
@@ -161,8 +166,10 @@ function sizesOf({ opened, config, setup }: TestPlan): LoadSizes {
 
 /** The configured files. A master started for the test needs a certificate; without one they are for another master. */
 export function tlsFilesIn(config: TestConfiguration, environment: CommandContext['environment']): TlsFiles | null {
+  if (config.master !== undefined) return tlsFilesOfClient(config, environment);
+
   const files = tlsFilesOf(config, environment);
-  return config.master === undefined && files?.cert === undefined ? null : files;
+  return files?.cert === undefined ? null : files;
 }
 
 interface Processes extends TestProcesses {
@@ -218,7 +225,14 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
   }
   const reported = await readSorters(request);
   const sorters = reported === null ? null : new SorterWatch(request, reported);
-  await setQuotas(request, quotasOfWorkload(workload));
+  const quotas = quotasOfWorkload(workload);
+  if (!master.isOwn && quotas.length > 0)
+    await restoreQuotasAtEnd(
+      test,
+      identity,
+      quotas.map(({ role }) => role),
+    );
+  await setQuotas(request, quotas);
   const workers = await openParts(test);
   const countActiveJobs = async (): Promise<number> => {
     const { jobs } = (await request('/history/jobs?active')) as JobRecordsJson;
@@ -266,6 +280,18 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
 
   if (!measured.isCut && measured.failure === undefined) await sorters.update();
   return { ...measured, sorters: sorters.sorters, problems: [...sorters.problems(), ...measured.problems] };
+}
+
+/** A guarantee that stayed on the user's master would withhold resources from its real work. */
+async function restoreQuotasAtEnd(test: Test, identity: Tls | null, roles: readonly string[]): Promise<void> {
+  const { master, credential, processes, live } = test;
+  // Unlike the other requests, these also work after a signal.
+  const request: MasterClient = (path, body) =>
+    clientAt(master.address(), credential, REQUEST_TIMEOUT_MS, identity)(path, body);
+  const restore = await saveQuotas(request, roles);
+  const report = (error: unknown): void =>
+    live.say(`mete: the master still has the quotas of the test: ${errorMessage(error)}`);
+  processes.atEnd(() => restore().catch(report));
 }
 
 function sorterWarnings({ opened, config }: TestPlan, { sorters }: Measured, { engine }: MasterParts): string[] {
