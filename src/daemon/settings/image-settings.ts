@@ -54,11 +54,13 @@ const IMAGE_GC_JSON = json((value, source): ImageGc => {
 const IMAGE_GC: ValueType<ImageGc> = {
   form: '<path|json>',
   read: (value, source) => IMAGE_GC_JSON.read(typeof value === 'string' ? jsonOrFile(value) : value, source),
+  // Defaults are left out, so that the help can show the value.
   print: ({ headroom, intervalMs, excluded }) =>
     JSON.stringify({
-      image_disk_headroom: headroom,
-      image_disk_watch_interval: { nanoseconds: intervalMs * 1e6 },
-      excluded_images: excluded.map((name) => ({ type: 'DOCKER', docker: { name } })),
+      image_disk_headroom: headroom === DEFAULT_HEADROOM ? undefined : headroom,
+      image_disk_watch_interval: intervalMs === DEFAULT_INTERVAL_MS ? undefined : { nanoseconds: intervalMs * 1e6 },
+      excluded_images:
+        excluded.length === 0 ? undefined : excluded.map((name) => ({ type: 'DOCKER', docker: { name } })),
     }),
 };
 
@@ -80,7 +82,7 @@ export const IMAGE_SETTINGS = {
   imageGcConfig: setting(
     IMAGE_GC,
     { headroom: DEFAULT_HEADROOM, intervalMs: DEFAULT_INTERVAL_MS, excluded: [] },
-    'when to remove unused images (docs/run/images.md)',
+    'when to remove unused images (docs/run/images.md); by default, if less than 10% of the disk is free',
     'image_gc_config',
   ),
 };
