@@ -57,7 +57,7 @@ export async function openMaster(
     const journal = masterFlag.find((text) => text.startsWith('journal='));
     if (journal !== undefined && (zk !== undefined || restartAtMs > 0)) {
       const hint = 'remove it, or run a scenario with a single master and no restart';
-      const reason = 'a journal records one master and is overwritten when it restarts';
+      const reason = 'a journal records one master, and only until it restarts';
       throw invalid('--master-flag', journal, reason, hint);
     }
     const users = userSecret === null ? [] : userFlags(setup, userSecret, processes);
