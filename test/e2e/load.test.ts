@@ -222,10 +222,10 @@ test('an interrupted test reports its measurements and stops all its processes',
 test("a test leaves the quotas of the user's master as they were", async () => {
   const master = ['--master', await startMaster(ground, ['--registry', 'memory'])];
   await ground.succeed(['quota', 'set', 'role-1', '--limit', 'cpus:7', ...master]);
-  const before = await ground.succeed(['quota', 'show', ...master]);
+  const former = await ground.succeed(['quota', 'show', ...master]);
 
   await resultOf(ground, 'quotas', [...SMALL, '--roles', '2', '--guaranteed', '0.5', ...master]);
-  assert.equal(await ground.succeed(['quota', 'show', ...master]), before);
+  assert.equal(await ground.succeed(['quota', 'show', ...master]), former);
 });
 
 test('without required credentials the test fails early with the reason', async () => {
