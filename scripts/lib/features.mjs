@@ -38,12 +38,10 @@ export function unknownClaims(rows, claims) {
   return unknown.map(({ id, path, line }) => `${path}:${line}: unknown feature ${id}`);
 }
 
-/** The document: a summary by group, and a table for each group.
+/** The document: a summary by group, the features without a test, and a table of the others for each group.
  * @param {readonly Row[]} rows @param {readonly Claim[]} claims @returns {string} */
 export function featuresDocument(rows, claims) {
-  /** @type {Map<string, Set<string>>} */
-  const proofs = new Map();
-  for (const { id, path } of claims) proofs.set(id, (proofs.get(id) ?? new Set()).add(path));
+  const proofs = proofsOf(claims);
   const groups = [...new Set(rows.map((row) => row.group))];
   const count = (/** @type {readonly Row[]} */ some) => {
     const proved = some.filter((row) => proofs.has(row.id)).length;
@@ -55,25 +53,42 @@ export function featuresDocument(rows, claims) {
     return `| ${group} | ${count(own)} | ${count(must)} |`;
   });
   const total = `| **all** | ${count(rows)} | ${count(rows.filter((row) => row.rating === 'must'))} |`;
-  const tables = groups.map((group) => {
-    const lines = rows.filter((row) => row.group === group).map((row) => rowLine(row, proofs.get(row.id)));
-    return `## ${group}\n\n| ID | Feature | Rating | Proved by |\n|---|---|---|---|\n${lines.join('\n')}\n`;
-  });
+  const untested = rows.filter((row) => !proofs.has(row.id));
+  const tables = [
+    section('Without a test', 'Rating', untested, ({ rating, reason }) => (reason ? `${rating}; ${reason}` : rating)),
+    ...groups.map((group) => {
+      const proved = rows.filter((row) => row.group === group && proofs.has(row.id));
+      return section(group, 'Proved by', proved, (row) => linkTo(proofs.get(row.id) ?? ''));
+    }),
+  ];
   const head = ['| Group | Proved | Of those rated must |', '|---|---|---|', ...summary, total].join('\n');
   return `${INTRODUCTION}\n${head}\n\n${tables.join('\n')}`;
 }
 
-/** @param {Row} row @param {Set<string> | undefined} paths */
-function rowLine(row, paths) {
-  const nameOf = (/** @type {string} */ path) => path.replace(/^test\/|(?:\.test)?\.ts$/g, '');
-  const links = [...(paths ?? [])].sort().map((path) => `[${nameOf(path)}](../${path})`);
-  const name = row.name.replaceAll('|', '\\|');
-  return `| ${row.id} | ${name} | ${row.rating} | ${links.join(', ') || (row.reason ?? '-')} |`;
+/** For each feature, the file with the most tests of it.
+ * @param {readonly Claim[]} claims @returns {Map<string, string>} */
+function proofsOf(claims) {
+  const proofs = new Map();
+  for (const id of new Set(claims.map((claim) => claim.id))) {
+    const paths = claims.flatMap((claim) => (claim.id === id ? [claim.path] : []));
+    const testsIn = (/** @type {string} */ path) => paths.filter((other) => other === path).length;
+    proofs.set(id, [...new Set(paths)].sort().sort((a, b) => testsIn(b) - testsIn(a))[0]);
+  }
+  return proofs;
+}
+
+/** @param {string} path */
+const linkTo = (path) => `[${path.replace(/^test\/|(?:\.test)?\.ts$/g, '')}](../${path})`;
+
+/** @param {string} title @param {string} column @param {readonly Row[]} rows @param {(row: Row) => string} cellOf */
+function section(title, column, rows, cellOf) {
+  const lines = rows.map((row) => `| ${row.id} | ${row.name.replaceAll('|', '\\|')} | ${cellOf(row)} |\n`);
+  return `## ${title}\n\n| ID | Feature | ${column} |\n|---|---|---|\n${lines.join('')}`;
 }
 
 const INTRODUCTION = `# Features
 
-Every feature of Apache Mesos 1.11, how much a user would miss it, and the tests that prove it here. Generated from the
-titles of the tests by \`npm run features\`; a row without a test counts as absent. Where
-each of the message handlers of Mesos' master (B8) and agent (C3) lives here is in [protocol.md](reference/protocol.md).
+This page lists every feature of Apache Mesos 1.11. A feature without a test counts as absent, and its rating says how
+much a user would miss it. Each of the others links to the file with most of its tests, whose titles begin with its ID.
+\`npm run features\` generates the page.
 `;

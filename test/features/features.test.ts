@@ -32,14 +32,17 @@ test('a claim of an unknown feature is reported with file and line', () => {
   assert.deepEqual(lines, ['test/x.test.ts:2: unknown feature A99']);
 });
 
-test('the document counts features with tests and links to the tests', () => {
-  const document = featuresDocument(ROWS, claimsOf('test/a/x.test.ts', "test('[A1] x', f); test('[A1] y', f);"));
+test('the document counts features with tests and links to the file with most of them', () => {
+  const document = featuresDocument(ROWS, [
+    ...claimsOf('test/a/w.test.ts', "test('[A1] w', f);"),
+    ...claimsOf('test/a/x.test.ts', "test('[A1] x', f); test('[A1] y', f);"),
+  ]);
   assert.match(document, /\| Allocator \| 1 of 2 \| 1 of 1 \|/);
   assert.match(document, /\| \*\*all\*\* \| 1 of 3 \| 1 of 2 \|/);
-  assert.ok(document.includes('| A1 | One\\|two | must | [a/x](../test/a/x.test.ts) |'), document);
-  assert.ok(document.includes('| B1 | Third | must | - |'), document);
+  assert.ok(document.includes('| A1 | One\\|two | [a/x](../test/a/x.test.ts) |'), document);
+  assert.match(document, /## Without a test\n[^#]*\| B1 \| Third \| must \|\n/);
   const reasoned = featuresDocument([{ ...ROWS[2]!, reason: 'not here' }], []);
-  assert.ok(reasoned.includes('| B1 | Third | must | not here |'), reasoned);
+  assert.ok(reasoned.includes('| B1 | Third | must; not here |'), reasoned);
 });
 
 test('the table has 561 unique features', () => {
