@@ -1,4 +1,4 @@
-/** `npm run test:soak [-- MINUTES]`: runs the cluster of docs/operate/production.md under jobs, and checks its memory. */
+/** `npm run test:soak [-- MINUTES]`: runs the cluster of docs/operate/high-availability.md under jobs, and checks its memory. */
 import { ensureDist } from './lib/dist.mjs';
 import { ensureModules } from './lib/modules.mjs';
 import { ensureAddon } from './lib/native.mjs';

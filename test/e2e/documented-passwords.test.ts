@@ -1,23 +1,38 @@
-/** The example "passwords without TLS" of docs/operate/authentication.md, as it is written, on other ports. */
+/** A cluster with passwords and without TLS, with the files and flags of docs/operate/authentication.md. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { ROOT } from '../../scripts/lib/process.mjs';
 import { openGround, waitFor } from './ground.js';
 
-test('[B88] a cluster with passwords, as in the documentation, rejects clients without one', async (t) => {
+const COMMANDS = String.raw`umask 077
+echo '{"credentials": [{"principal": "agent", "secret": "s1"}, {"principal": "jobs", "secret": "s2"},
+                       {"principal": "ops", "secret": "s3"}]}' > credentials.json
+echo '{"principal": "agent", "secret": "s1"}' > agent.json
+echo s2 > jobs.secret
+echo '{"principal": "ops", "secret": "s3"}' > ops.json
+head -c 32 /dev/urandom | base64 > key
+
+mete master --ip 127.0.0.1 --credentials credentials.json --operators ops,agent,jobs \
+  --authenticate-frameworks --authenticate-agents --authenticate-http-frameworks \
+  --authenticate-http-readonly --authenticate-http-readwrite &
+mete agent --ip 127.0.0.1 --master 127.0.0.1:5050 --credential agent.json \
+  --http-credentials credentials.json --authenticate-http-readonly --authenticate-http-readwrite \
+  --authenticate-http-executors --jwt-secret-key key &
+
+mete run pi --principal jobs --secret-file jobs.secret
+mete agents --credential ops.json
+curl -u ops:s3 http://127.0.0.1:5050/state
+`;
+
+test('[B88] a cluster with passwords rejects clients without one', async (t) => {
   const ground = await openGround();
   t.after(() => ground.close());
-  const page = readFileSync(join(ROOT, 'docs/operate/authentication.md'), 'utf8');
-  const [, example = ''] = /## Example: passwords without TLS\n\n```sh\n(.*?)^```/ms.exec(page)!;
-  const begin = example.indexOf('mete master');
+  const begin = COMMANDS.indexOf('mete master');
   const shell = (text: string): string => execFileSync('sh', ['-c', text], { cwd: ground.directory, encoding: 'utf8' });
-  shell(example.slice(0, begin));
+  shell(COMMANDS.slice(0, begin));
   const addresses = new Map<string, string>();
   const outputs: string[] = [];
-  for (const line of example.slice(begin).replaceAll('\\\n', ' ').trim().split('\n')) {
+  for (const line of COMMANDS.slice(begin).replaceAll('\\\n', ' ').trim().split('\n')) {
     const master = addresses.get('master') ?? '127.0.0.1:5050';
     const here = line.replaceAll('127.0.0.1:5050', master);
     if (!here.startsWith('mete ')) {

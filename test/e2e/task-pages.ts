@@ -18,7 +18,7 @@ export const CASES = [
   ),
   ...inFolder(
     'operate',
-    `agents audit-log authentication authorization backup deploy load-balancers monitoring quotas reload task-users tls
+    `agents audit-log authentication authorization backup deploy load-balancers monitoring quotas task-users tls
     teams upgrade`,
   ),
 ];
@@ -32,6 +32,6 @@ export const WITHOUT_TASK = [
   ...inFolder('start', 'concepts which-command'),
   ...inFolder(
     'operate',
-    'acl-lists agent-recovery file-store machines platforms promises rate-limits scale security shared-folders webui',
+    'acl-lists agent-recovery file-store machines platforms promises rate-limits reload scale security shared-folders webui',
   ),
 ];

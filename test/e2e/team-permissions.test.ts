@@ -1,4 +1,4 @@
-/** Runs each cell of the table in docs/operate/teams.md, with the example's ACLs and a login other than root. */
+/** Who may do what (docs/operate/teams.md), for each command, with the example's ACLs and a login other than root. */
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,16 +7,49 @@ import { findUser } from '../../src/containers/launch/users.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, openGround, type Running, type SpawnOptions, waitFor } from './ground.js';
-import { sectionOf } from './page.js';
 import { type Person, SECURED_TEAMS } from './setups.js';
 
+/** The owner of the work, a colleague, an outsider, and an operator. */
 const COLUMNS: readonly Person[] = ['alice', 'carol', 'bob', 'ops'];
 
-const ROWS = [...sectionOf('operate/teams.md', 'Who may do what').matchAll(/^\| `mete (.*)` \| (.*) \|$/gm)];
+/** The owner has started the service `shop`, the array `rows`, the service `db` with a volume, and the command `build`. */
+const ROWS = [
+  { cells: 'yes yes no yes', commands: ['jobs', 'tasks', 'frameworks', 'history'] },
+  { cells: 'yes yes no yes', commands: ['job shop', 'services shop', 'status shop.0', 'why shop', 'wait shop'] },
+  { cells: 'yes yes no yes', commands: ['logs shop', 'files shop'] },
+  { cells: 'yes yes no yes', commands: ['exec shop -- true', 'signal CONT shop', 'kill shop.0'] },
+  { cells: 'yes yes no yes', commands: ['scale shop 2', 'restart shop'] },
+  {
+    cells: 'yes yes no yes',
+    commands: ['apply --yes shop.json', 'rollback shop', 'rollback --take-over shop', 'stop shop'],
+  },
+  { cells: 'yes yes no yes', commands: ['hold rows', 'release rows', 'retry rows', 'requeue rows.0', 'stop rows.0'] },
+  { cells: 'yes yes no yes', commands: ['delete --volumes db'] },
+  { cells: 'yes yes no yes', commands: ['logs build', 'exec build -- true', 'kill build'] },
+  {
+    cells: 'yes yes no yes',
+    commands: [
+      'run --role ads --secret DB=ads/db -- true',
+      'execute --role ads --command true',
+      'slurm sbatch -A ads --hold --wrap true',
+    ],
+  },
+  { cells: 'no no no yes', commands: ['run --role ads --user daemon -- true'] },
+  { cells: 'yes yes no yes', commands: ['reserve add S0 ads disk:10', 'volume destroy S0 scratch'] },
+  { cells: 'yes yes yes yes', commands: ['state', 'masters', 'agents', 'offers', 'roles', 'permissions'] },
+  {
+    cells: 'no no no yes',
+    commands: [
+      'permissions ops',
+      'quota set ads --limit cpus:100',
+      'weight set ads 2',
+      'maintenance schedule S0 --start 24h',
+      'agent deactivate S0',
+    ],
+  },
+];
 
-const TABLE = ROWS.flatMap(([, commands, cells]) =>
-  commands!.split('`, `mete ').map((command) => ({ command, cells: cells!.split(' | ') })),
-);
+const TABLE = ROWS.flatMap(({ commands, cells }) => commands.map((command) => ({ command, cells: cells.split(' ') })));
 
 /** These use no running cluster, or only test ones. */
 const LOCAL = 'up start master context completion image certs registry bench demo load sim replay version help';

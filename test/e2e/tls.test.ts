@@ -1,4 +1,4 @@
-/** The walk-through of docs/operate/deploy.md, as it is written: three machines are three addresses of this one. */
+/** The walk-through of docs/operate/tls.md, as it is written: its machines are addresses of this one. */
 import assert from 'node:assert/strict';
 import { chmodSync, copyFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,16 +6,17 @@ import { test } from 'node:test';
 import { NOVEL, openGround, waitFor } from './ground.js';
 import { blocksOf } from './page.js';
 
-/** The commands of a section, with continued lines joined. */
-function commandsOf(heading: string): string[] {
-  const text = blocksOf('operate/deploy.md', heading).join('');
+/** The commands of the walk-through, with continued lines joined. */
+function documentedCommands(): string[] {
+  const [session = '', setUp = ''] = blocksOf('operate/tls.md', 'Certificates of your own');
+  const text = [...session.match(/(?<=^\$ ).*/gm)!, setUp].join('\n');
   return text
     .replaceAll('\\\n', ' ')
     .split('\n')
     .filter((line) => line !== '');
 }
 
-test('[B95] a cluster of three machines with TLS, as in the documentation', async (t) => {
+test('[B95] a cluster with certificates of its own, as in the documentation', async (t) => {
   const ground = await openGround();
   t.after(() => ground.close());
   // Tasks run as nobody, who must be able to enter the work directories.
@@ -23,7 +24,7 @@ test('[B95] a cluster of three machines with TLS, as in the documentation', asyn
   copyFileSync(NOVEL, join(ground.directory, 'book.txt'));
   const outputs: string[] = [];
   let port = '5050';
-  for (const line of commandsOf('Example: three machines with TLS')) {
+  for (const line of [...documentedCommands(), 'mete agents', 'mete run pi', 'mete run wordcount --input book.txt']) {
     const copied = /^scp -r (\S+) root@10\.77\.0\.(\d):\/etc\/mete$/.exec(line);
     if (copied !== null) {
       cpSync(join(ground.directory, copied[1]!), join(ground.directory, `etc-${copied[2]}`), { recursive: true });
@@ -32,7 +33,7 @@ test('[B95] a cluster of three machines with TLS, as in the documentation', asyn
     const machine = /--ip 10\.77\.0\.(\d)/.exec(line)?.[1] ?? '0';
     const here = line
       .replaceAll('/etc/mete', join(ground.directory, `etc-${machine}`))
-      .replaceAll('/var/lib/mete', join(ground.directory, `var-${machine}`))
+
       .replaceAll('10.77.0.', '127.0.0.')
       .replaceAll(':5050', `:${port}`);
     const [program, ...args] = here.split(/\s+/);
@@ -41,7 +42,13 @@ test('[B95] a cluster of three machines with TLS, as in the documentation', asyn
       outputs.push(await ground.succeed(args));
       continue;
     }
-    const { output } = ground.start([...args.slice(0, -1), '--port', '0']);
+    const { output } = ground.start([
+      ...args.slice(0, -1),
+      '--port',
+      '0',
+      '--work-dir',
+      join(ground.directory, `var-${machine}`),
+    ]);
     const serving = /mete \w+ on https:\/\/127\.0\.0\.\d:(\d+)/;
     const [, found] = await waitFor(
       line,
@@ -57,7 +64,7 @@ test('[B95] a cluster of three machines with TLS, as in the documentation', asyn
       );
   }
   const [agents = '', pi = '', words = ''] = outputs.slice(-3);
-  assert.match(agents, /127\.0\.0\.2.*active[^]*127\.0\.0\.3.*active|127\.0\.0\.3.*active[^]*127\.0\.0\.2.*active/);
+  assert.match(agents, /127\.0\.0\.2.*active/);
   assert.match(pi, /π ≈ 3\.14/);
   assert.match(words, /^the\t16341$/m);
 });

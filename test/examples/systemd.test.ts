@@ -1,5 +1,5 @@
 /**
- * The systemd units and the settings shown in docs/operate/systemd.md: referenced files and settings exist, and tasks
+ * The systemd units and the settings shown in docs/operate/production.md: referenced files and settings exist, and tasks
  * survive a restart.
  */
 import assert from 'node:assert/strict';
@@ -33,12 +33,12 @@ function readUnit(name: string): Unit {
   return unit;
 }
 
-/** The settings of a process as docs/operate/systemd.md shows them. */
-function settingsWith(key: string): string {
-  const blocks = readFileSync(join(ROOT, 'docs/operate/systemd.md'), 'utf8').matchAll(/^```json\n([^]*?)^```$/gm);
-  const found = [...blocks].map(([, json]) => json!).find((json) => key in (JSON.parse(json) as object));
-  assert.ok(found !== undefined, `systemd.md has no settings with ${key}`);
-  return found;
+/** The settings of a process as docs/operate/production.md shows them. */
+function settingsOf(kind: string): string {
+  const page = readFileSync(join(ROOT, 'docs/operate/production.md'), 'utf8');
+  const [, json] = new RegExp(`^echo '(.*)' > /etc/mete/${kind}\\.json$`, 'm').exec(page) ?? [];
+  assert.ok(json !== undefined, `production.md writes no ${kind}.json`);
+  return json;
 }
 
 test('a restart stops only the agent process, and a task that runs out of memory does not stop it', () => {
@@ -59,9 +59,9 @@ test('a restart stops only the agent process, and a task that runs out of memory
 test('the units start existing programs with the documented settings and directories', () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-units-'));
   try {
-    for (const [kind, settings, key] of [
-      ['master', MASTER_SETTINGS, 'weights'],
-      ['agent', AGENT_SETTINGS, 'master'],
+    for (const [kind, settings] of [
+      ['master', MASTER_SETTINGS],
+      ['agent', AGENT_SETTINGS],
     ] as const) {
       const unit = readUnit(`mete-${kind}.service`);
       const words = unit.get('Service.ExecStart')!.split(' ');
@@ -69,7 +69,7 @@ test('the units start existing programs with the documented settings and directo
       assert.ok(existsSync(join(ROOT, program.replace('/opt/mete/dist', 'src').replace(/js$/, 'ts'))), program);
       assert.deepEqual(words.slice(words.indexOf(program) + 1), [kind, '--config', `/etc/mete/${kind}.json`]);
       const file = join(directory, `${kind}.json`);
-      writeFileSync(file, settingsWith(key));
+      writeFileSync(file, settingsOf(kind));
       const { workDir } = loadConfig(settings, {}, {}, file) as { workDir?: string };
       assert.equal(workDir, `/var/lib/${unit.get('Service.StateDirectory')}`);
       assert.ok(existsSync(join(ROOT, unit.get('Unit.Documentation')!.replace('file:///opt/mete/', ''))));

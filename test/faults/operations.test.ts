@@ -1,32 +1,50 @@
 /**
- * Executes the commands of docs/operate/high-availability.md on three machines with the documented addresses:
- * ZooKeeper, masters, agents, a job, and the registry.
+ * Executes the commands of docs/operate/high-availability.md for ZooKeeper, on machines with the documented addresses,
+ * and those of backup.md. Of Debian's service, only what starts the server is imitated.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { waitFor } from '../e2e/ground.js';
-import { blocksOf } from '../e2e/page.js';
+import { blocksOf, sectionOf } from '../e2e/page.js';
 import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { type Network, NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
 const PAGE = 'operate/high-availability.md';
 const SUBNET = '10.77.0';
-const MACHINES = [1, 2, 3];
+const SECTION = 'ZooKeeper instead of etcd';
+/** Three masters, and an agent. */
+const MACHINES = ['m1', 'm2', 'm3', 'a1'];
 
 function linesOf(block: string | undefined): string[] {
   return (block ?? '').split('\n').filter((line) => line !== '');
 }
 
-/** The zoo.cfg of Debian's package, to which the page adds lines. */
-const ZOO_CFG = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=/var/lib/zookeeper\nclientPort=2181\n';
-const JARS = '/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar';
-const ZOOKEEPER = `java -Xmx128m -cp ${JARS} -Dzookeeper.admin.enableServer=false \\
-  org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg > zookeeper.log 2>&1 &`;
+/** A copy of /etc that the commands may change, and the directories that ZooKeeper's package makes. */
+const OWN_FILES = `
+mkdir /var/lib/etc /var/lib/work /var/lib/zookeeper
+mount -t overlay -o lowerdir=/etc,upperdir=/var/lib/etc,workdir=/var/lib/work mete-etc /etc
+mount -t tmpfs mete-log /var/log && mkdir /var/log/zookeeper
+ln -s /etc/zookeeper/conf/myid /var/lib/zookeeper/myid
+chown zookeeper /var/lib/zookeeper /var/log/zookeeper`;
+
+/** As /etc/init.d/zookeeper of Debian's package starts the server, but with a small heap. */
+const SERVICE = `#!/bin/sh
+. /etc/zookeeper/conf/environment
+setpriv --reuid zookeeper --regid zookeeper --clear-groups $JAVA -Xmx128m -cp $CLASSPATH $JAVA_OPTS \\
+  -Dzookeeper.log.dir=$ZOO_LOG_DIR -Dzookeeper.root.logger=$ZOO_LOG4J_PROP $ZOOMAIN $ZOOCFG > /var/log/out 2>&1 &
+`;
+
+const AS_OPS = '--tls-ca mete-certs/ops/ca.crt --tls-cert mete-certs/ops/tls.crt --tls-key mete-certs/ops/tls.key';
+const CURL = 'curl -s --cacert mete-certs/ops/ca.crt --cert mete-certs/ops/tls.crt --key mete-certs/ops/tls.key';
+
+const [WRITER, READER] = [...sectionOf(PAGE, SECTION).matchAll(/`--(?:zk|master) (\w+:\/\/\S+)`/g)].map(
+  ([, url]) => url,
+);
 
 const skip = NO_ZOOKEEPER === false ? NO_NETWORK : NO_ZOOKEEPER;
 
@@ -44,10 +62,10 @@ describe('docs/operate/high-availability.md', { skip }, () => {
   before(async () => {
     await ensureDist();
     network = openNetwork(SUBNET);
-    for (const machine of MACHINES) {
-      const host = network.host(`machine-${machine}`);
-      assert.equal(host.address, `${SUBNET}.${machine}`);
-      terminals.push(await openTerminal(host, join(directory, String(machine))));
+    for (const [i, machine] of MACHINES.entries()) {
+      const host = network.host(machine);
+      assert.equal(host.address, `${SUBNET}.${i + 1}`);
+      terminals.push(await openTerminal(host, join(directory, machine)));
     }
   });
   after(async () => {
@@ -56,32 +74,49 @@ describe('docs/operate/high-availability.md', { skip }, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test('[E1] three masters with ZooKeeper, step by step: agents join, a job runs, others redirect', async () => {
-    const [ensemble = '', services = '', anywhere = ''] = blocksOf(PAGE, 'High availability with ZooKeeper');
-    for (const [i, terminal] of terminals.entries()) {
-      writeFileSync(join(directory, String(i + 1), 'zoo.cfg'), ZOO_CFG + ensemble);
-      await succeed(terminal, `mkdir /var/lib/zookeeper; echo ${i + 1} > /var/lib/zookeeper/myid`);
-      await succeed(terminal, ZOOKEEPER);
+  test('[E1, B95] three masters with ZooKeeper and TLS: an agent joins, a job runs, standbys redirect', async () => {
+    const [first, , , agent] = terminals as [Terminal, Terminal, Terminal, Terminal];
+    await succeed(
+      first,
+      `mete certs init && mete certs issue --for master m1=${SUBNET}.1 m2=${SUBNET}.2 m3=${SUBNET}.3`,
+    );
+    await succeed(first, `mete certs issue a1=${SUBNET}.4 ops`);
+    for (const [i, machine] of MACHINES.entries()) {
+      if (i > 0) cpSync(join(directory, 'm1/mete-certs'), join(directory, machine, 'mete-certs'), { recursive: true });
+      await succeed(terminals[i]!, `${OWN_FILES}\ncp -r mete-certs/${machine} /etc/mete`);
     }
-    for (const [i, terminal] of terminals.entries()) {
-      const own = services.replaceAll(`--ip ${SUBNET}.1`, `--ip ${SUBNET}.${i + 1}`);
-      assert.equal(linesOf(own).filter((line) => line.includes(`--ip ${SUBNET}.${i + 1} `)).length, 2, own);
-      await succeed(terminal, own);
+
+    const [commands = ''] = blocksOf(PAGE, SECTION);
+    for (const [i, terminal] of terminals.slice(0, 3).entries()) {
+      writeFileSync(join(directory, MACHINES[i]!, 'bin/service'), SERVICE, { mode: 0o755 });
+      await succeed(terminal, `(set -e\n${commands.replace('echo 1 ', `echo ${i + 1} `)})`);
+      const flags = `--ip ${SUBNET}.${i + 1} --zk ${WRITER} --operators ops`;
+      await succeed(terminal, `mete master --config /etc/mete/master.json ${flags} &`);
     }
-    const [setting = '', agents = '', job = '', redirect = '', metric = '', ...more] = linesOf(anywhere);
-    assert.deepEqual(more, []);
-    const [somewhere] = terminals as [Terminal];
-    await succeed(somewhere, setting);
+    const flags = `--ip ${SUBNET}.4 --master ${READER} --work-dir /var/lib/mete`;
+    await succeed(agent, `mete agent --config /etc/mete/agent.json ${flags} &`);
+
     let seen = '';
-    const haveJoined = async (): Promise<boolean> => {
-      seen = (await somewhere.run(agents)).output;
-      return MACHINES.every((machine) => seen.includes(`${SUBNET}.${machine}`));
+    const hasJoined = async (): Promise<boolean> => {
+      seen = (await first.run(`mete agents --master ${READER} ${AS_OPS}`)).output;
+      return /10\.77\.0\.4\b.*active/.test(seen);
     };
-    await waitFor('three agents', haveJoined, () => [seen, somewhere.errors().slice(-2000)]);
-    writeFileSync(join(directory, '1', 'book.txt'), 'to be or not to be\n');
-    assert.match(await succeed(somewhere, job), /^be\t2\nto\t2\nnot\t1\nor\t1$/m);
-    assert.match(await succeed(somewhere, redirect), /^HTTP\/1\.1 (200|307) /);
-    assert.match(await succeed(somewhere, metric), /^"master\/elected":[01]$/m);
+    await waitFor('the agent', hasJoined, () => [seen, ...terminals.map((terminal) => terminal.errors().slice(-2000))]);
+
+    writeFileSync(join(directory, 'm1/book.txt'), 'to be or not to be\n');
+    const words = await succeed(first, `mete run wordcount --input book.txt --master ${READER} ${AS_OPS}`);
+    assert.match(words, /^be\t2\nto\t2\nnot\t1\nor\t1$/m);
+
+    const statusesOf = async (curl: string): Promise<string> =>
+      succeed(
+        first,
+        `for i in 1 2 3; do ${curl} -o /dev/null -w '%{http_code}\\n' https://${SUBNET}.$i:5050/state; done | sort`,
+      );
+    await waitFor('a leader and two standbys', async () => (await statusesOf(CURL)).trim() === '200\n307\n307');
+    assert.doesNotMatch(await statusesOf('curl -sk'), /200/);
+
+    const denied = await first.run(`mete registry show --zk ${READER} ${AS_OPS} 2>&1`);
+    assert.match(denied.output, /^mete: .*ACL does not permit.*check user and password in the URL/);
   });
 
   test('[B17] the registry is shown, checked, saved and restored, with ZooKeeper and in a directory', async () => {
@@ -93,7 +128,7 @@ describe('docs/operate/high-availability.md', { skip }, () => {
     const [somewhere, other] = terminals as [Terminal, Terminal];
     for (const line of commands) {
       assert.match(line, / --work-dir \/var\/lib\/mete\b/);
-      await succeed(somewhere, line.replace('--work-dir /var/lib/mete', '--zk $ZK'));
+      await succeed(somewhere, line.replace('--work-dir /var/lib/mete', `--zk ${WRITER} ${AS_OPS}`));
     }
     // A standalone master has its registry in its directory; it is stopped before the last block.
     const flags = `--ip ${SUBNET}.2 --port 5060 --work-dir /var/lib/mete`;

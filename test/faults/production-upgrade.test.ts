@@ -1,4 +1,4 @@
-/** Follows the steps of docs/operate/upgrade.md on the cluster of docs/operate/production.md. */
+/** Follows the steps of docs/operate/upgrade.md on the cluster of docs/operate/high-availability.md. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,10 +9,14 @@ import { sectionOf } from '../e2e/page.js';
 import { until } from '../wait.js';
 import {
   AGENTS,
+  awaitAgents,
+  awaitSite,
   curlAs,
+  instancesOf,
   leaderOf,
   MASTERS,
   NO_PRODUCTION,
+  ONE_MASTER,
   openProduction,
   OPERATOR,
   type Production,
@@ -40,7 +44,7 @@ async function pack(production: Production): Promise<void> {
 }
 
 async function install(production: Production, machine: string): Promise<void> {
-  const { commands } = stepsOf('Installation')[0]!;
+  const { commands } = stepsOf(ONE_MASTER, 'Installation')[0]!;
   const [file] = /\S+\.tgz/.exec(commands)!;
   await production.run(machine, `cp /mnt/mete/package.tgz ${file}; ln -s clone/node_modules /opt/node_modules`);
   await production.run(machine, `export npm_config_offline=true\n${commands}`);
@@ -50,11 +54,10 @@ async function install(production: Production, machine: string): Promise<void> {
 async function followPage(production: Production): Promise<void> {
   await startCluster(production);
   await pack(production);
-  const instancesOf = () => Promise.all(AGENTS.map((agent) => production.run(agent, 'pgrep -x busybox || true')));
-  const instances = await instancesOf();
+  const instances = await instancesOf(production);
   const [[backup, flag], [restartMaster, health], [restartAgent]] = upgradeSteps() as [string[], string[], string[]];
 
-  await production.follow(stepsOf('Backup')[0]!);
+  await production.follow(stepsOf(ONE_MASTER, 'Backup')[0]!);
   assert.match(await production.run('m2', `${backup} ${flag} /etc/mete/master.json`), /2 agents/);
 
   const leader = await leaderOf(production);
@@ -76,9 +79,9 @@ async function followPage(production: Production): Promise<void> {
   }
 
   await install(production, OPERATOR);
-  await until(async () => (await production.run(OPERATOR, 'mete agents | grep -cw active || true')) === '2');
-  await production.await(stepsOf('Failover')[0]!);
-  assert.deepEqual(await instancesOf(), instances);
+  await awaitAgents(production);
+  await awaitSite(production);
+  assert.deepEqual(await instancesOf(production), instances);
   assert.equal(await production.run(OPERATOR, 'mete run --context bob --role web -- echo new 2> /dev/null'), 'new');
 }
 

@@ -1,162 +1,87 @@
-/** Follows docs/operate/production.md on six machines, with a new authority, a failover and a restore after the loss of all data. */
+/** Follows docs/operate/production.md: one master with tokens, through the loss of its disk, and then with teams. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
-import { until } from '../wait.js';
+import { blocksOf } from '../e2e/page.js';
 import {
-  addMaster,
   AGENTS,
-  curlAs,
-  curlWith,
-  leaderOf,
-  lose,
-  MASTERS,
+  awaitAgents,
+  awaitSite,
+  awaitTargets,
+  instancesOf,
   NO_PRODUCTION,
+  ONE_MASTER,
   openProduction,
   OPERATOR,
   type Production,
-  setUp,
+  START_SITE,
   stepsOf,
 } from './production.js';
 
-/** Machines start before etcd and the masters, and a network namespace has no cgroups in its /sys. */
-const EXPECTED_WARNINGS = /no master names a leader|cannot limit cpus and memory|etcd/;
+const TOKENS = /METE1\.[\w.-]+/g;
 
-/** The process ids of the service's instances. */
-async function instancesOf(production: Production): Promise<string[]> {
-  const found = await Promise.all(AGENTS.map((agent) => production.run(agent, 'pgrep -x busybox || true')));
-  return found.join(' ').split(/\s+/).filter(Boolean);
+const commandsOf = (heading: string): string[] => stepsOf(ONE_MASTER, heading).map(({ commands }) => commands);
+
+async function startMaster(production: Production): Promise<void> {
+  await production.follow(stepsOf(ONE_MASTER, 'Start')[0]!);
+  await production.await('m1', 'mete members', /^NAME/m);
 }
 
-/** The responses of the listed instances of the service. */
-async function pagesOf(production: Production): Promise<string> {
-  const addresses = (await production.run(OPERATOR, 'mete services site')).match(/10\.77\.0\.\d+:\d+/g) ?? [];
-  return production.run(OPERATOR, `for address in ${addresses.join(' ')}; do curl -s $address || true; done`);
-}
+async function setUp(production: Production): Promise<void> {
+  const [, invite = '', startAgent = ''] = commandsOf('Start');
+  await startMaster(production);
+  const [ofAgents = '', ofAlice = '', ofReader = ''] = (await production.run('m1', invite)).match(TOKENS) ?? [];
 
-/**
- * Whether etcd answers a machine or a user, at its port for clients and at that for peers. A machine asks itself,
- * because the port for peers compares the certificate with the sender's address.
- */
-async function etcdAdmits(production: Production, name: string): Promise<boolean[]> {
-  const isMachine = [...MASTERS, ...AGENTS].includes(name);
-  const curl = isMachine ? curlWith('/etc/mete') : curlAs(name);
-  const answers = async (port: number): Promise<boolean> => {
-    const output = await production.run(
-      isMachine ? name : OPERATOR,
-      `${curl} https://10.77.0.1:${port}/version || true`,
-    );
-    return output.includes('etcdserver');
-  };
-  return [await answers(2379), await answers(2380)];
-}
-
-/** The machine m3 loses its disk, and joins again as m4, at the same address. */
-async function replaceMaster(production: Production): Promise<void> {
-  await lose(production, 'm3');
-  await addMaster(production, 'm3', (text) => text.replaceAll('10.77.0.13', '10.77.0.3'));
-
-  const health = `${curlWith('/etc/mete')} https://10.77.0.3:2379/health || true`;
-  await until(async () => (await production.run('m3', health)).includes('"true"'));
-  await until(async () => (await pagesOf(production)) === 'hello\nhello');
-}
-
-/** Each stage leaves the leader and the instances as they are. In the end, masters and etcd reject old certificates. */
-async function replaceAuthority(production: Production): Promise<void> {
-  const instances = await instancesOf(production);
-  const leader = await leaderOf(production);
-  await production.run(OPERATOR, 'mete certs revoke carol; cp -r mete-certs old');
-
-  const [trust, restart, issue, finish] = stepsOf('Replace the authority');
-  for (const step of [trust, restart, issue, finish, restart]) {
-    await production.follow(step!);
-    await production.await(stepsOf('Failover')[0]!);
-    assert.equal(await leaderOf(production), leader);
+  for (const agent of AGENTS) {
+    const { address } = production.host(agent);
+    await production.run(agent, startAgent.replace('TOKEN', ofAgents).replace('10.77.0.4', address));
   }
+  await awaitAgents(production, 'm1');
 
-  const [prometheus, targets] = stepsOf('Monitoring');
-  await production.run(OPERATOR, "echo '# edited' >> /etc/prometheus/prometheus.yml");
-  await production.run(OPERATOR, prometheus!.commands.trim().split('\n').slice(-2).join('\n'));
-  await production.await(targets!);
-  await production.run(OPERATOR, "grep '# edited' /etc/prometheus/prometheus.yml");
+  assert.match(await production.run(OPERATOR, commandsOf('Use it')[0]!.replace('TOKEN', ofAlice)), /^hello$/m);
+  await production.run(OPERATOR, commandsOf('Monitoring')[0]!.replace('TOKEN', ofReader));
+  await awaitTargets(production, 3);
+}
 
-  await production.run(OPERATOR, 'for name in ops m2; do cp mete-certs/ca.crt old/$name; done');
-  await production.run(OPERATOR, `! ${curlWith('old/ops')} -f https://10.77.0.1:5050/jobs`);
-  await production.run(OPERATOR, `! ${curlWith('old/m2')} https://10.77.0.1:2379/version`);
-  await production.run(OPERATOR, `! ${curlAs('carol')} -f https://10.77.0.1:5050/jobs`);
+/** Follows docs/operate/teams.md. A colleague can then use the tasks of the team. */
+async function addTeams(production: Production): Promise<void> {
+  const [, acls] = /^\$ cat acls\.json\n([^$]*)/.exec(blocksOf('operate/teams.md', 'Teams')[0]!)!;
+  await production.run('m1', `echo '${acls}' > /etc/mete/acls.json`);
+  await production.run('m1', `sed -i 's/{/{"acls": "acls.json", /' /etc/mete/master.json`);
+  await production.run('m1', 'systemctl restart mete-master');
+  for (const agent of AGENTS) {
+    await production.run(agent, `sed -i 's/{/{"task_users": "60578-61183", /' /etc/mete/agent.json`);
+    await production.run(agent, 'systemctl restart mete-agent');
+  }
+  await awaitAgents(production);
 
-  // The instances have started under the old authority, and must still outlive a restart of their agent.
-  for (const agent of AGENTS) await production.run(agent, 'systemctl restart mete-agent');
-  await until(async () => (await production.run(OPERATOR, 'mete exec site.0 -- echo in || true')) === 'in');
-  assert.deepEqual(await instancesOf(production), instances);
+  await production.run(OPERATOR, START_SITE);
+
+  const [token] = (await production.run('m1', 'mete invite carol')).match(TOKENS)!;
+  await production.run(OPERATOR, `mete join 10.77.0.1:5050 ${token}`);
+  assert.match(await production.run(OPERATOR, 'mete run --role ads -- id -u'), /^6\d{4}$/m);
+  await awaitSite(production);
+  await production.run(OPERATOR, 'mete scale site 3');
+  await production.await(OPERATOR, 'mete jobs', /3\/3 running/);
 }
 
 async function followPage(production: Production): Promise<void> {
   await setUp(production);
-  await until(async () => (await pagesOf(production)) === 'hello\nhello');
+  await production.run(OPERATOR, START_SITE);
   const instances = await instancesOf(production);
 
-  for (const machine of [...MASTERS, ...AGENTS]) {
-    const start = await production.run(machine, `sed '/^mete [a-z]* on https/q' /var/lib/units/mete-*.log`);
-    const warnings = start.split('\n').filter((line) => line.includes('"warn"') && !EXPECTED_WARNINGS.test(line));
-    assert.deepEqual(warnings, [], `the settings of ${machine}`);
-  }
-  assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
-  for (const name of ['a1', 'ops']) assert.deepEqual(await etcdAdmits(production, name), [false, false], name);
-
-  const password = `$(/opt/node -p 'require("./mete-certs/credentials.json").credentials[0].secret')`;
-  await production.run(
-    OPERATOR,
-    `curl -sf --cacert mete-certs/ca.crt -u admin:${password} https://10.77.0.1:5050/jobs`,
-  );
-
-  await replaceAuthority(production);
-  await replaceMaster(production);
-
-  // The leader's machine is lost, with its member of etcd.
-  const former = await leaderOf(production);
-  production.host(former).cutFrom([]);
-  await production.await(stepsOf('Failover')[0]!);
-  assert.equal(
-    await production.run(
-      OPERATOR,
-      'mete run --context bob --role web --count 2 --keep-order -- printenv METE_INDEX 2> /dev/null',
-    ),
-    '0\n1',
-  );
-  production.host(former).heal();
+  assert.match(await production.run('m1', commandsOf('Backup')[0]!), /2 agents/);
+  await production.run('m1', 'systemctl stop mete-master; rm -rf /var/lib/mete-master /etc/mete; userdel mete');
+  await startMaster(production);
+  await production.run('m1', commandsOf('Restore')[0]!);
+  await awaitAgents(production);
+  await awaitSite(production);
   assert.deepEqual(await instancesOf(production), instances);
 
-  await production.follow(stepsOf('Backup')[0]!);
-  const [stop, restore, start] = stepsOf('Restore');
-  await production.follow(stop!);
-  for (const master of MASTERS)
-    await production.run(master, 'systemctl stop etcd; rm -rf /var/lib/etcd/mete /mnt/mete/store');
-  for (const master of MASTERS) await production.run(master, 'systemctl start etcd');
-  await production.follow(restore!);
-  await production.follow(start!);
-
-  // Agents are listed in the order of their return.
-  await until(async () => (await production.run(OPERATOR, 'mete agents | grep -cw active || true')) === '2');
-  assert.deepEqual(await instancesOf(production), instances);
-
-  // Agents that start again have empty caches, so new instances need the restored store.
-  for (const agent of AGENTS) await production.run(agent, 'systemctl restart mete-agent');
-  await production.run(OPERATOR, 'mete scale --context alice site 3');
-  await until(async () => (await pagesOf(production)) === 'hello\nhello\nhello');
-
-  // etcd serves a renewed certificate without a restart.
-  await production.run(OPERATOR, 'mete certs issue m1 --renew; scp mete-certs/m1/tls.* 10.77.0.1:/etc/mete');
-  await production.run(OPERATOR, 'openssl x509 -in mete-certs/m1/tls.crt -pubkey -noout > renewed.pem');
-  await production.run(OPERATOR, `${curlAs('m2')} --pinnedpubkey renewed.pem https://10.77.0.1:2379/version`);
-
-  // A revoked master loses etcd, too.
-  await production.run(OPERATOR, 'mete certs revoke m4; scp mete-certs/m1/etcd.crl 10.77.0.1:/etc/mete');
-  assert.deepEqual(await etcdAdmits(production, 'm3'), [false, false]);
-  assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
+  await addTeams(production);
 }
 
-test('[B95] a production cluster, as in the documentation', { skip: NO_PRODUCTION, timeout: 1_200_000 }, async (t) => {
+test('[B95] a production cluster, as in the documentation', { skip: NO_PRODUCTION, timeout: 900_000 }, async (t) => {
   await ensureDist();
   const production = await openProduction();
   t.after(() => production.close());

@@ -1,6 +1,6 @@
 /**
- * The machines of docs/operate/production.md, on which its commands run as they are written. Each has its own address,
- * processes, /etc and /var/lib. Only `systemctl` and `scp` are imitated.
+ * The machines of docs/operate/production.md and high-availability.md, on which their commands run as they are written.
+ * Each has its own address, processes, /etc and /var/lib. Only `systemctl` and `scp` are imitated.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -16,13 +16,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import { ROOT } from '../../scripts/lib/process.mjs';
 import { sectionOf } from '../e2e/page.js';
 import { missing } from '../platform/ha/server-process.js';
 import { waitFor } from '../wait.js';
 import { type Host, NO_NETWORK, openNetwork } from './network.js';
-import { openTerminal, type Terminal } from './terminal.js';
+import { type Answer, openTerminal, type Terminal } from './terminal.js';
+
+export const ONE_MASTER = 'operate/production.md';
+export const STANDBYS = 'operate/high-availability.md';
 
 export const MASTERS = ['m1', 'm2', 'm3'];
 export const AGENTS = ['a1', 'a2'];
@@ -34,46 +36,30 @@ const NEEDED = [
   '/usr/bin/busybox',
   '/usr/bin/curl',
   '/usr/bin/openssl',
-  '/usr/bin/script',
 ];
 const lacking = NEEDED.find((path) => !existsSync(path));
 
 /** The reason for `skip`; false if this machine has all that the page needs. */
 export const NO_PRODUCTION = NO_NETWORK || (lacking !== undefined && missing(`there is no ${lacking}`));
 
-/** A block of commands, where its first line says to run it, and the block of output that follows it. */
-interface Step {
+/** A block of commands, and where its first line says to run it. */
+export interface Step {
   readonly machines: readonly string[];
   readonly commands: string;
-  readonly shown: string | undefined;
 }
 
-export function stepsOf(heading: string): Step[] {
-  const blocks = sectionOf('operate/production.md', heading).matchAll(
-    /^```sh\n# On ([^\n]*)\n(.*?)^```\n(?:\n```\n(.*?)^```$)?/gms,
-  );
-  return [...blocks].map(([, where, commands, shown]) => ({
-    machines: where!.split(/, | and /),
-    commands: commands!,
-    shown,
-  }));
-}
-
-/** Whether the output is as the page shows it. `…` stands for any text, and the width of columns may differ. */
-export function isAsShown(output: string, shown: string): boolean {
-  const plain = (text: string): string => text.replace(/\s+/g, ' ').trim();
-  const parts = plain(shown).split(/ ?… ?/);
-  const pattern = parts.map((part) => part.replace(/[^\w ]/g, '\\$&')).join('.*');
-  return new RegExp(`^${pattern}$`).test(plain(output));
+export function stepsOf(page: string, heading: string): Step[] {
+  const blocks = sectionOf(page, heading).matchAll(/^```sh\n# On ([^\n]*)\n(.*?)^```$/gms);
+  return [...blocks].map(([, where, commands]) => ({ machines: where!.split(/, | and /), commands: commands! }));
 }
 
 export interface Production {
   /** Runs commands that must succeed, and returns their output. */
   run(machine: string, commands: string): Promise<string>;
-  /** Runs a step, and compares its output with the page. */
+  /** Runs a step on each of its machines. */
   follow(step: Step): Promise<void>;
-  /** Repeats a step that only reads, until its output is as on the page. */
-  await(step: Step): Promise<void>;
+  /** Repeats commands that only read, until they succeed and their output matches. */
+  await(machine: string, commands: string, wanted: RegExp): Promise<void>;
   host(machine: string): Host;
   /** Gives a machine another address, boot id and name. Its disks stay. */
   move(machine: string, address: string, name?: string): Promise<void>;
@@ -113,15 +99,6 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
   const attempt = (machine: string, commands: string) =>
     machines.get(machine)!.terminal.run(`(set -e\n${commands}\n) 2>&1 < /dev/null`);
 
-  /** As in a terminal, where lists are tables. */
-  const attemptStep = async (machine: string, { commands }: Step) => {
-    const path = join(directory, 'step.sh');
-    writeFileSync(path, commands);
-    const { code, output } = await attempt(machine, `NO_COLOR=1 script -qec 'sh -e ${path}' /dev/null`);
-    // A progress line is overwritten after a carriage return.
-    return { code, output: stripVTControlCharacters(output.replaceAll('\r\n', '\n').replace(/^[^\n]*\r/gm, '')) };
-  };
-
   const production: Production = {
     async run(machine, commands) {
       const { code, output } = await attempt(machine, commands);
@@ -129,25 +106,17 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
       return output.trim();
     },
 
-    async follow(step) {
-      for (const machine of step.machines) {
-        if (step.shown === undefined) {
-          await production.run(machine, step.commands);
-          continue;
-        }
-
-        const { code, output } = await attemptStep(machine, step);
-        assert.ok(code === 0 && isAsShown(output, step.shown), `${step.commands}\nexits with ${code}:\n${output}`);
-      }
+    async follow({ machines: where, commands }) {
+      for (const machine of where) await production.run(machine, commands);
     },
 
-    async await(step) {
-      let output = '';
-      const isShown = async (): Promise<boolean> => {
-        ({ output } = await attemptStep(step.machines[0]!, step));
-        return isAsShown(output, step.shown!);
+    async await(machine, commands, wanted) {
+      let last: Answer | undefined;
+      const matches = async (): Promise<boolean> => {
+        last = await attempt(machine, commands);
+        return last.code === 0 && wanted.test(last.output);
       };
-      await waitFor(step.commands, isShown, () => output);
+      await waitFor(commands, matches, () => last);
     },
 
     host: (machine) => machines.get(machine)!.host,
@@ -203,31 +172,69 @@ export async function openProduction(nodeOptions = ''): Promise<Production> {
   return production;
 }
 
-/** Follows the page up to a cluster that runs a service. */
-export async function startCluster(production: Production): Promise<void> {
-  for (const step of [...stepsOf('Certificates and settings'), ...stepsOf('Start')]) await production.follow(step);
+/** A service of two instances that serve `hello`. Its large file needs the store. */
+export const START_SITE = `mkdir -p site && echo hello > site/index.html && head -c 1M /dev/urandom > site/logo.png
+  mete run --role ads --name site --count 2 --restart always --cpus 0.5 --port http \\
+    --file site -- sh -c 'exec busybox httpd -f -p $PORT_HTTP -h site'
+  mete wait site`;
 
-  const [contexts, agents, service] = stepsOf('Use it');
-  await production.follow(contexts!);
-  await production.await(agents!);
-  await production.follow(service!);
+export const awaitSite = (production: Production): Promise<void> =>
+  production.await(OPERATOR, 'mete jobs', /^site\tRUNNING\t2\/2 running\tads\t/m);
+
+export const awaitAgents = (production: Production, machine = OPERATOR): Promise<void> =>
+  production.await(machine, 'mete agents | grep -cw active', /^2$/m);
+
+/** Waits until Prometheus scrapes this many of the targets that match. */
+export const awaitTargets = (production: Production, count: number, instances = '.+'): Promise<void> =>
+  production.await(
+    OPERATOR,
+    `promtool query instant http://localhost:9090 'count(up{instance=~"${instances}"} == 1)'`,
+    new RegExp(`=> ${count} @`),
+  );
+
+/** The process ids of the service's instances, for each agent. */
+export const instancesOf = (production: Production): Promise<string[]> =>
+  Promise.all(AGENTS.map((agent) => production.run(agent, 'pgrep -x busybox || true')));
+
+/** Sets up the cluster with standby masters. Alice runs a service, which the load balancer sees, and Bob does not. */
+export async function startCluster(production: Production): Promise<void> {
+  const [masters, agents, context] = stepsOf(STANDBYS, 'Start');
+  for (const step of [...stepsOf(STANDBYS, 'Certificates and settings'), masters!, agents!])
+    await production.follow(step);
+
+  await production.await(OPERATOR, context!.commands, /(?=[^]*\tleading\t.*\tin force)([^]*\tstandby\t.*\tsame){2}/);
+  const setContext = context!.commands.replace('mete masters', '');
+  for (const user of ['alice', 'bob', 'lb']) await production.run(OPERATOR, setContext.replaceAll('ops', user));
+  await awaitAgents(production);
+
+  await production.run(OPERATOR, `export METE_CONTEXT=alice\n${START_SITE}`);
+  assert.match(
+    await production.run(OPERATOR, 'mete services --context lb --format nginx'),
+    /upstream site\.http\.mete/,
+  );
+  assert.doesNotMatch(await production.run(OPERATOR, 'mete jobs --context bob'), /site/);
 }
 
-/** The same, and Prometheus scrapes the cluster. */
+/** The commands that set up Prometheus, with the files of `mete certs` instead of a token. */
+export function prometheusCommands(): string[] {
+  const { commands } = stepsOf(ONE_MASTER, 'Monitoring')[0]!;
+  const lines = commands.replace('reader/mete/certificates/*', 'mete-certs/prometheus').trim().split('\n');
+  return lines.filter((line) => !line.includes('mete join'));
+}
+
+/** As `startCluster`, and Prometheus scrapes the cluster. */
 export async function setUp(production: Production): Promise<void> {
   await startCluster(production);
-
-  const [prometheus, targets] = stepsOf('Monitoring');
-  await production.follow(prometheus!);
-  await production.await(targets!);
+  await production.run(OPERATOR, prometheusCommands().join('\n'));
+  await awaitTargets(production, 5);
 }
 
 /** Adds a master by the steps for m4. `edit` adapts their commands. */
 export async function addMaster(production: Production, machine: string, edit = (text: string) => text): Promise<void> {
-  const [issue, add] = stepsOf("Replace a master's machine");
+  const [issue, add] = stepsOf(STANDBYS, "Replace a master's machine");
   await production.run(OPERATOR, edit(issue!.commands));
   await production.run('m1', edit(add!.commands));
-  await production.run(machine, stepsOf('Start')[0]!.commands);
+  await production.run(machine, stepsOf(STANDBYS, 'Start')[0]!.commands);
 }
 
 /** A master loses its disk. */

@@ -1,5 +1,5 @@
 /**
- * Runs the cluster of docs/operate/production.md under a light mix of jobs, prints the memory of its masters and agents
+ * Runs the cluster of docs/operate/high-availability.md under a light mix of jobs, prints the memory of its masters and agents
  * each minute, and fails unless it levels off. The first part of the time fills the bounded lists of ended work.
  */
 import assert from 'node:assert/strict';

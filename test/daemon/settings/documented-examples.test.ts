@@ -5,12 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readAcls } from '../../../src/authorizer/acls.js';
-import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { projectFiles } from '../../tidy/sources.js';
 
-const PAGES = ['teams', 'authorization', 'task-users', 'rate-limits', 'audit-log', 'tls', 'deploy', 'systemd'];
+const PAGES = ['teams', 'authorization', 'task-users', 'rate-limits', 'audit-log', 'tls', 'deploy'];
 
 /** Each example with its line. */
 function examplesOf(path: string): { readonly place: string; readonly json: string }[] {
@@ -20,12 +19,12 @@ function examplesOf(path: string): { readonly place: string; readonly json: stri
   });
 }
 
-function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typeof AGENT_SETTINGS): void {
+function readsAsSettings(content: string): void {
   const directory = mkdtempSync(join(tmpdir(), 'mete-examples-'));
   try {
     const file = join(directory, 'settings.json');
     writeFileSync(file, content);
-    loadConfig(settings, {}, {}, file, assert.fail);
+    loadConfig(MASTER_SETTINGS, {}, {}, file, assert.fail);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -34,11 +33,8 @@ function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typ
 /** What an example is, by the text that begins it. An example of another kind needs a line here. */
 const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[] = [
   [/^\{\s*"(permissive|manage_jobs|operators|set_priorities|read_jobs)"/, (json) => void readAcls(JSON.parse(json))],
-  [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`, MASTER_SETTINGS)],
-  [/^\{ "ip"/, (json) => readsAsSettings(json, MASTER_SETTINGS)],
-  [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],
-  // Part of a TaskInfo, and entries of the audit log.
-  [/^\{\s*"command"/, (json) => void JSON.parse(json)],
+  [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`)],
+  // Entries of the audit log.
   [
     /^\{"time"/,
     (json) =>

@@ -1,4 +1,4 @@
-/** Follows docs/operate/production.md where machines are replaced, lost, or get new addresses. */
+/** Follows docs/operate/high-availability.md where machines are replaced, lost, or get new addresses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
@@ -6,8 +6,10 @@ import { until } from '../wait.js';
 import {
   addMaster,
   AGENTS,
+  awaitTargets,
   curlAs,
   curlWith,
+  instancesOf,
   lose,
   MASTERS,
   NO_PRODUCTION,
@@ -15,12 +17,9 @@ import {
   OPERATOR,
   type Production,
   setUp,
+  STANDBYS,
   stepsOf,
 } from './production.js';
-
-async function instancesOf(production: Production): Promise<string[]> {
-  return Promise.all(AGENTS.map((agent) => production.run(agent, 'pgrep -x busybox || true')));
-}
 
 /** Waits until these masters serve, each with a healthy member of etcd, and both agents are active. */
 async function awaitCluster(production: Production, masters: readonly string[]): Promise<void> {
@@ -52,14 +51,13 @@ async function assertEdited(production: Production, machines: readonly string[])
   }
 }
 
-/** Follows the step for a new address, and waits until Prometheus reaches the machine there. */
+/** Changes an address in the settings of Prometheus, and waits until it reaches the machine there. */
 async function followWithPrometheus(production: Production, from: string, to: string): Promise<void> {
-  const [, targets, change] = stepsOf('Monitoring');
-  await production.run(OPERATOR, change!.commands.replace('10.77.0.3:', `${from}:`).replace('10.77.0.13:', `${to}:`));
+  await production.run(OPERATOR, `sed -i 's/${from}:/${to}:/' /etc/prometheus/prometheus.yml`);
+  await production.run(OPERATOR, 'systemctl restart prometheus');
 
   // The samples of the former process stay valid for minutes, so only those of the new address prove the change.
-  const commands = targets!.commands.replace('up == 1', `up{instance=~"${to}:.*"} == 1`);
-  await production.await({ ...targets!, commands, shown: targets!.shown!.replace('5', '1') });
+  await awaitTargets(production, 1, `${to}:.*`);
 }
 
 async function followPage(production: Production): Promise<void> {
@@ -73,7 +71,10 @@ async function followPage(production: Production): Promise<void> {
   await lose(production, 'm3');
   await production.move('m3', '10.77.0.13', 'm4');
   await addMaster(production, 'm4');
-  await production.follow(stepsOf("Replace a master's machine")[2]!);
+  await production.follow({
+    machines: ['m1', 'm2', ...AGENTS],
+    commands: "sed -i 's/10.77.0.3:/10.77.0.13:/' /etc/mete/master.json /etc/mete/agent.json",
+  });
   await assertEdited(production, ['m1', 'm2', 'm4', ...AGENTS]);
   await followWithPrometheus(production, '10.77.0.3', '10.77.0.13');
   for (const master of ['m1', 'm2']) {
@@ -86,7 +87,7 @@ async function followPage(production: Production): Promise<void> {
 
   await lose(production, 'm2');
   await lose(production, 'm4');
-  await production.follow(stepsOf('Two masters are lost')[0]!);
+  await production.follow(stepsOf(STANDBYS, 'Two masters are lost')[0]!);
   await awaitCluster(production, ['m1']);
 
   await production.move('m2', '10.77.0.12', 'm5');
@@ -109,7 +110,11 @@ async function followPage(production: Production): Promise<void> {
   await production.move('a2', '10.77.0.15');
   await production.run('a2', ': > /var/lib/units/mete-agent.log; systemctl start mete-agent');
   await until(async () => (await production.run('a2', 'cat /var/lib/units/mete-agent.log')).includes('10.77.0.5'));
-  for (const step of stepsOf('A new address for an agent')) await production.follow(step);
+  await production.run(
+    OPERATOR,
+    'mete certs issue a2=10.77.0.15 --renew; scp mete-certs/a2/tls.* 10.77.0.15:/etc/mete',
+  );
+  await production.run('a2', `sed -i 's/"10.77.0.5"/"10.77.0.15"/' /etc/mete/agent.json`);
   await awaitCluster(production, ['m1']);
   assert.equal(await production.run(OPERATOR, agents), ids);
   await followWithPrometheus(production, '10.77.0.5', '10.77.0.15');
@@ -117,7 +122,7 @@ async function followPage(production: Production): Promise<void> {
 }
 
 test(
-  'machines of a production cluster are replaced and moved',
+  'machines of a cluster with standby masters are replaced and moved',
   { skip: NO_PRODUCTION, timeout: 900_000 },
   async (t) => {
     await ensureDist();
