@@ -1,17 +1,22 @@
 /** `connect` to a cluster with TLS and ACLs. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import type { Cluster } from '../../src/library/calls/cluster-types.js';
 import { connect } from '../../src/library/calls/connect.js';
+import type { RemoteContext } from '../../src/library/calls/functions/remote-function.js';
 import { startAgent, startMaster } from '../../src/library/services/services.js';
 import { selfSignedCertificate } from '../../src/platform/tls/certificates.js';
+import { until } from '../wait.js';
 import { square } from './functions.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mete-secured-'));
 const parts: { close(): Promise<void> }[] = [];
 let address: string;
+let secured: Cluster;
 
 function written(name: string, text: string): string {
   writeFileSync(join(directory, name), text, { mode: 0o600 });
@@ -25,6 +30,9 @@ before(async () => {
   const master = await startMaster({ port: 0, tlsCert, tlsKey, tlsVerify: 'none' });
   parts.push(master);
   address = master.address;
+  parts.push(await startAgent({ master: address, resources: 'cpus:2;mem:1024', tlsCert, tlsKey, tlsVerify: 'none' }));
+  secured = await connect(address, { tls: { verify: 'none' } });
+  parts.push(secured);
 });
 after(async () => {
   for (const part of parts.reverse()) await part.close();
@@ -44,6 +52,50 @@ test('the variables of TLS apply with and without an address', async (context) =
   context.after(() => Object.keys(variables).forEach((name) => delete process.env[name]));
   await (await connect()).close();
   await (await connect(address)).close();
+});
+
+test('a function that never awaits sends its output and progress at once', async () => {
+  const computes = (_: null, context: RemoteContext): never => {
+    for (const line of ['one', 'two', 'three']) console.log(line);
+    context.progress(7);
+    console.log('x'.repeat(20_000));
+    for (;;);
+  };
+  let seen = '';
+  const stop = new AbortController();
+  const call = secured.run(computes, null, {
+    signal: stop.signal,
+    onOutput: (_stream, bytes) => void (seen += String(bytes)),
+    onProgress: (done) => void (seen += `${done}\n`),
+  });
+
+  await until(() => seen.endsWith('x\n'));
+  assert.equal(seen, `one\ntwo\nthree\n7\n${'x'.repeat(20_000)}\n`);
+  stop.abort(new Error('enough'));
+  await assert.rejects(call, /enough/);
+});
+
+test('a function that ends its thread keeps its output and the reason', async () => {
+  const exits = (): never => {
+    for (const line of ['one', 'two']) console.log(line);
+    process.exit(3);
+  };
+  let seen = '';
+  const call = secured.run(exits, null, { onOutput: (_stream, bytes) => void (seen += String(bytes)) });
+  await assert.rejects(call, { code: 'CRASHED', message: /process\.exit\(3\)/ });
+  assert.equal(seen, 'one\ntwo\n');
+});
+
+test('values and output that exceed the buffers of the kernel arrive whole', async () => {
+  const echoes = (bytes: Buffer): Buffer => {
+    for (let i = 0; i < 100; i++) process.stdout.write(bytes.subarray(i * 100_000, (i + 1) * 100_000));
+    return bytes;
+  };
+  const sent = randomBytes(30_000_000);
+  const output: Uint8Array[] = [];
+  const result = await secured.run(echoes, sent, { memMb: 512, onOutput: (_stream, bytes) => void output.push(bytes) });
+  assert.ok(result.equals(sent));
+  assert.ok(Buffer.concat(output).equals(sent.subarray(0, 10_000_000)));
 });
 
 test('a forbidden priority does not hold back the other calls of its role', async () => {

@@ -5,7 +5,6 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
-import { finished } from 'node:stream/promises';
 import { startTimer } from '../../../base/long-timer.js';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
 import { onWait } from '../../../framework/modules/worker/notices.js';
@@ -93,8 +92,6 @@ class LeaseWorker {
     clearTimeout(this.idle);
     endOutput();
     ignoreWaits();
-    // With TLS, frames leave only as the event loop turns.
-    if (socket.writableEnded) await finished(socket, { readable: false }).catch(() => undefined);
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);

@@ -1,0 +1,64 @@
+/**
+ * A TLS client whose writes reach the kernel at once, like those of a TCP socket. Node's TLS socket sends one write in
+ * each turn of the event loop, so a thread that computes would keep all later writes, and lose them when it is ended.
+ */
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
+
+/** Node's private adapter between TLS and a stream that is no socket. No public function completes a write early. */
+interface StreamAdapter {
+  readonly _handle: unknown;
+  finishWrite?(handle: unknown, status: number): void;
+}
+
+/** Hides that `tcp` is a socket, whose writes Node would complete in native code. */
+function streamOver(tcp: Socket): Duplex {
+  const stream = new Duplex({
+    read: () => void tcp.resume(),
+    writev(chunks, done) {
+      tcp.write(Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer)), done);
+    },
+    final: (done) => void tcp.end(done),
+    destroy(error, done) {
+      tcp.destroy();
+      done(error);
+    },
+  });
+
+  tcp.on('data', (bytes: Buffer) => stream.push(bytes) || tcp.pause());
+  tcp.on('end', () => stream.push(null));
+  tcp.on('error', (error) => stream.destroy(error));
+  return stream;
+}
+
+/** Starts TLS on `tcp`, which may still be connecting. A write waits only while the kernel has no room. */
+export function connectWriteThrough(tcp: Socket, options: ConnectionOptions): TLSSocket {
+  const stream = streamOver(tcp);
+  const socket = connect({ ...options, socket: stream });
+
+  // With a Node that lacks the function, the connection works like any other.
+  const adapter = (socket as { _handle?: { _parentWrap?: StreamAdapter } })._handle?._parentWrap;
+  if (adapter?.finishWrite === undefined) return socket;
+
+  let isWriting = false;
+  const complete = (): void => {
+    // A large write goes on with its next records when these are complete.
+    while (isWriting && tcp.writableLength === 0 && tcp.writable) {
+      isWriting = false;
+      adapter.finishWrite!(adapter._handle, 0);
+    }
+  };
+
+  stream.write = (records: Buffer): boolean => {
+    isWriting = true;
+    return tcp.write(records, complete);
+  };
+
+  const write = socket._write.bind(socket);
+  socket._write = (chunk, encoding, done): void => {
+    write(chunk, encoding, done);
+    complete();
+  };
+  return socket;
+}
