@@ -1,8 +1,9 @@
 /** Code that reads, tests for or lists a path of its caller's project gets the caller's version, or fails. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { after, before, test } from 'node:test';
 import { canHide, moduleText, type Project } from '../project.js';
 import { assertEqual, assertNeeds, compare, openComparison } from './comparison.js';
@@ -14,6 +15,9 @@ const START = `import fs from 'node:fs'; import { once } from 'node:events'; imp
   import { dirname, join, resolve } from 'node:path'; import { fileURLToPath } from 'node:url';
   const here = dirname(fileURLToPath(import.meta.url)), read = (path) => fs.readFileSync(path, 'utf8');
   const caught = async (step) => { try { return await step(); } catch { return 'default'; } };`;
+
+/** Each is changed by one function. */
+const CHANGED = ['append', 'flag', 'stream', 'open', 'number', 'exclusive', 'truncate', 'rename', 'chmod', 'replace'];
 
 const FILES = {
   'package.json': '{ "version": "1.2.3" }',
@@ -30,6 +34,9 @@ const FILES = {
   'config/local.js': 'module.exports = 1;',
   'config/other.mjs': 'export default 1;',
   'use/beside.txt': 'beside',
+  '.history': 'first',
+  ...Object.fromEntries(CHANGED.map((name) => [`changed/${name}`, 'first'])),
+  'moved/inner.txt': 'first',
   'use/looks.cjs': `let text = 'default'; try { text = require('fs').readFileSync('data/a.csv', 'utf8'); } catch {}
     const { parentPort } = require('worker_threads');
     parentPort ? parentPort.postMessage(text) : process.send(text, () => process.disconnect());`,
@@ -69,7 +76,17 @@ const EQUAL: Record<string, string> = {
     fs.rmSync('out', { recursive: true }); const isLeft = fs.existsSync('out/former.txt');
     fs.mkdirSync('out'); fs.writeFileSync('out/last.txt', '');
     return [all, isLeft, fs.readdirSync('out')];`,
+  changes: `fs.appendFileSync('.history', ' second'); fs.renameSync('.history', '.former');
+    fs.appendFileSync('new.txt', 'one'); fs.appendFileSync('new.txt', ' two');
+    fs.mkdirSync('changed', { recursive: true }); fs.appendFileSync('changed/replace', 'last', { flag: 'w' });
+    return ['.former', 'new.txt', 'changed/replace'].map(read);`,
 };
+
+/** A function that changes a file with `step`, and returns it. */
+function changing(name: string, step: string): readonly [body: string, path: string] {
+  const start = `const path = 'changed/${name}'; fs.mkdirSync('changed', { recursive: true });`;
+  return [`${start} await caught(async () => ${step}); return caught(() => read(path));`, `changed/${name}`];
+}
 
 /** The bodies of functions that catch the error for a file, and that file. */
 const NEEDS: Record<string, readonly [body: string, path: string]> = {
@@ -97,6 +114,26 @@ const NEEDS: Record<string, readonly [body: string, path: string]> = {
     'data/a.csv',
   ],
   credentials: ["return caught(() => read('.env.local'));", '.env.local'],
+};
+
+/** The same for functions that change what a file has. */
+const CHANGES: typeof NEEDS = {
+  append: changing('append', "fs.appendFileSync(path, '!')"),
+  flag: changing('flag', "fs.promises.writeFile(path, '!', { flag: 'a' })"),
+  'append-stream': changing('stream', "once(fs.createWriteStream(path, { flags: 'a' }).end('!'), 'close')"),
+  open: changing('open', "fs.closeSync(fs.openSync(path, 'a+'))"),
+  number: changing('number', 'fs.closeSync(fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT))'),
+  exclusive: changing('exclusive', "fs.writeFileSync(path, '!', { flag: 'wx' })"),
+  truncate: ["return caught(() => fs.truncateSync('changed/truncate', 2) ?? 'cut');", 'changed/truncate'],
+  chmod: ["return caught(() => fs.chmodSync('changed/chmod', 0o600) ?? 'changed');", 'changed/chmod'],
+  rename: changing('rename', "fs.renameSync(path, 'renamed')"),
+  sqlite: [
+    `const { DatabaseSync } = await import('node:sqlite');
+    return new DatabaseSync('shop.db').prepare('SELECT count(*) AS tables FROM sqlite_schema').get().tables;`,
+    'shop.db',
+  ],
+  // It comes last, since the reference removes a folder that each call sends.
+  'rename-folder': ["fs.renameSync('moved', 'moved-away'); return fs.readdirSync('moved-away');", 'moved/inner.txt'],
 };
 
 let project: Project;
@@ -171,6 +208,45 @@ test(
     }
   },
 );
+
+test('a change of a file that was not sent fails, and does not start with an empty file', { skip }, async (t) => {
+  const files = Object.entries(CHANGES).map(([name, [body]]) => writeWork(name, body));
+  const restore = (): void => {
+    for (const name of ['moved-away', 'shop.db'])
+      rmSync(join(project.directory, name), { recursive: true, force: true });
+    project.write(Object.fromEntries(Object.entries(FILES).filter(([name]) => /^(changed|moved)\//.test(name))));
+
+    const database = new DatabaseSync(join(project.directory, 'shop.db'));
+    database.exec('CREATE TABLE orders (id)');
+    database.close();
+  };
+
+  restore();
+  const unsent = await compare(project, files);
+  restore();
+  const sent = await compare(project, files, { files: ['changed', 'moved', 'shop.db'] });
+
+  for (const [i, [, path]] of Object.values(CHANGES).entries()) {
+    await t.test(files[i], () => {
+      assertNeeds(unsent[files[i]!]!, join(project.directory, path));
+      assertEqual(sent[files[i]!]!);
+    });
+  }
+});
+
+test('an append by an absolute path continues the sent file, and never an outdated one', { skip }, async () => {
+  project.write({ 'notes/absent': 'new', 'notes/old': 'new' });
+  writeOnAgent({ 'notes/old': 'old' });
+  utimesSync(onAgent('notes/old'), 1, 1);
+
+  const file = writeWork('notes', "fs.appendFileSync(argument, '!'); return read(argument);");
+  const [absent, old] = await program(
+    file,
+    "const on = (name) => call(resolve('notes', name), { files: ['notes'] }); return [await on('absent'), await on('old')];",
+  );
+  assert.equal(absent, 'new!');
+  assert.match(old, /notes\/old, of which its agent has another version/);
+});
 
 test('a call does without what is ignored, and lists none of the files of mete', { skip }, async () => {
   const file = writeWork(

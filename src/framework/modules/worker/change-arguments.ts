@@ -10,13 +10,17 @@ type AnyFunction = (...given: unknown[]) => unknown;
 /** May replace arguments. A function that it returns replaces the result, also that for a callback or promise. */
 export type Change = (given: unknown[]) => ((result: unknown) => unknown) | void;
 
-/** Replaces a function, if the object has it. Its name and properties stay. */
+/** Replaces a function or class, if the object has it. Its name and properties stay. */
 export function changeArguments(object: object, name: string, change: Change): void {
   const functions = object as Record<string, AnyFunction | undefined>;
   const original = functions[name];
   if (original === undefined) return;
 
   functions[name] = new Proxy(original, {
+    construct(target, given: unknown[], newTarget): object {
+      change(given);
+      return Reflect.construct(target, given, newTarget) as object;
+    },
     apply(target, self, given: unknown[]): unknown {
       const replace = change(given);
       if (replace === undefined) return Reflect.apply(target, self, given);

@@ -5,6 +5,7 @@
  * - What was sent, what calls have written, and all in a shared folder needs no question.
  * - For a test or a listing, the caller's answer takes the place of the agent's.
  * - A read gets the agent's file only if that is the same. Else it gets a small file with settings, or is a fault.
+ * - A write that builds on a file, such as an append, counts as a read, too.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import fs, { type Stats } from 'node:fs';
@@ -52,6 +53,21 @@ function isWrittenSince(timeMs: number, own: Stats | undefined): boolean {
   return own !== undefined && Math.min(own.mtimeMs, own.ctimeMs) >= timeMs;
 }
 
+/** Creates a file unless it exists. Other threads may create it at once, and go on to change it. */
+function createWhole(path: string, write: (partial: string) => void): void {
+  if (fs.existsSync(path)) return;
+
+  const partial = join(dirname(path), `.mete-${randomUUID()}`);
+  try {
+    write(partial);
+    fs.linkSync(partial, path);
+  } catch (error) {
+    if (!fs.existsSync(path)) throw error;
+  } finally {
+    fs.rmSync(partial, { force: true });
+  }
+}
+
 function isFolder({ mode }: FileFacts): boolean {
   return (mode & fs.constants.S_IFMT) === fs.constants.S_IFDIR;
 }
@@ -89,6 +105,19 @@ export class ProjectFiles {
     // Modules that were stored without a list of their project rely on writing beside the copies of their scripts.
     const copy = this.settings.project === undefined ? this.places.folderOfScripts(dirname(place.here)) : null;
     return copy === null ? place.here : join(copy, basename(place.here));
+  }
+
+  /** As `targetOf`, for a write that builds on the file, such as an append. The target gets the caller's version. */
+  prepareUpdate(path: string): string {
+    const [source, target] = [this.find(path, 'read') as string, this.targetOf(path, false)];
+    if (source === target || source === this.places.placeOf(path, true)?.here) return target;
+    if (statOf(source)?.isFile() !== true) return fs.existsSync(source) ? target : source;
+
+    // Without the folder, the write fails by itself.
+    orElse(() => createWhole(target, (partial) => fs.copyFileSync(source, partial)), undefined);
+    const isOutdated =
+      this.sentVersionOf(path) !== target && orElse(() => digestOf(target) !== digestOf(source), false);
+    return isOutdated ? this.refuse(path, 'of which its agent has another version') : target;
   }
 
   /** Without a question: the sent copy of a file, if the agent's must not be used; else the path. */
@@ -226,16 +255,11 @@ export class ProjectFiles {
     return this.verdicts.get(key)!;
   }
 
-  /** Other threads may store the same file at once. */
   private store(original: string, content: string): string {
     const folder = join(this.settings.sandbox, FETCHED_FOLDER, createHash('sha256').update(content).digest('hex'));
     const path = join(folder, basename(original));
-    if (fs.existsSync(path)) return path;
-
-    const partial = join(folder, randomUUID());
     fs.mkdirSync(folder, { recursive: true });
-    fs.writeFileSync(partial, content, 'base64');
-    fs.renameSync(partial, path);
+    createWhole(path, (partial) => fs.writeFileSync(partial, content, 'base64'));
     return path;
   }
 

@@ -1,7 +1,9 @@
-/** Applies the decisions of project-files.ts to the functions of `node:fs`. */
+/** Applies the decisions of project-files.ts to the functions of `node:fs`, and to `node:sqlite`. */
 import fs, { type Dir, type Dirent, type Stats } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join, resolve } from 'node:path';
+import type { DatabaseSyncOptions } from 'node:sqlite';
+import { orElse } from '../../../base/or-else.js';
 import { type Change, changeArguments, changeFileFunctions, pathIn } from './change-arguments.js';
 import { statOf } from './project-places.js';
 import { type Entries, kindOf, type ProjectFiles } from './project-files.js';
@@ -14,29 +16,39 @@ interface ListOptions {
   readonly recursive?: boolean;
 }
 
-/** By the name of a function, the uses of its arguments. Streams call `open`. */
-const USES: Readonly<Record<string, readonly ('read' | 'write' | 'remove' | null)[]>> = {
+/** `write` replaces a file. The result of `update` depends on what the file was. */
+type Use = 'read' | 'write' | 'update' | 'remove';
+
+/** By the name of a function, the uses of its arguments. */
+const USES: Readonly<Record<string, readonly (Use | null)[]>> = {
   copyFile: ['read', 'write'],
-  link: ['read', 'write'],
-  rename: ['remove', 'write'],
+  link: ['update', 'write'],
   symlink: [null, 'write'],
   ...Object.fromEntries(['openAsBlob', 'readFile', 'readlink'].map((name) => [name, ['read']])),
   ...Object.fromEntries(['rm', 'rmdir', 'unlink'].map((name) => [name, ['remove']])),
-  ...Object.fromEntries(
-    ['appendFile', 'chmod', 'mkdir', 'mkdtemp', 'truncate', 'utimes', 'writeFile'].map((name) => [name, ['write']]),
-  ),
+  ...Object.fromEntries(['mkdir', 'mkdtemp'].map((name) => [name, ['write']])),
+  ...Object.fromEntries(['chmod', 'truncate', 'utimes'].map((name) => [name, ['update']])),
 };
 
 /** The types of entries in libuv. */
 const DIRENT_TYPES = { file: 1, folder: 2, link: 3 };
 const NewDirent = fs.Dirent as unknown as new (name: string | Buffer, type: number, parent: string) => Dirent;
 
-/** Of the second argument of `open`. */
-function isForWriting(flags: unknown): boolean {
-  const { O_WRONLY, O_CREAT } = fs.constants;
-  return typeof flags === 'number'
-    ? (flags & (O_WRONLY | O_CREAT)) !== 0
-    : typeof flags === 'string' && /[wa]/.test(flags);
+/** Of the flags of `open`. */
+function useOf(flags: unknown): Use {
+  const { O_WRONLY, O_RDWR, O_CREAT, O_TRUNC, O_EXCL } = fs.constants;
+  if (typeof flags === 'string') return /^w\+?$/.test(flags) ? 'write' : /[aw+]/.test(flags) ? 'update' : 'read';
+  if (typeof flags !== 'number' || (flags & (O_WRONLY | O_RDWR | O_CREAT)) === 0) return 'read';
+  return (flags & (O_CREAT | O_TRUNC | O_EXCL)) === (O_CREAT | O_TRUNC) ? 'write' : 'update';
+}
+
+/** Null if Node lacks it. Some versions warn when it loads, which must not show in calls that do not use it. */
+function loadSqlite(): object | null {
+  const emitWarning: unknown = Reflect.get(process, 'emitWarning');
+  process.emitWarning = () => undefined;
+  const sqlite = orElse(() => process.getBuiltinModule('node:sqlite'), null);
+  Object.assign(process, { emitWarning });
+  return sqlite ?? null;
 }
 
 function withFacts(stats: Stats, { mode, size, mtimeMs }: FileFacts): Stats {
@@ -70,12 +82,18 @@ class ProjectHooks {
     private readonly standIn: string,
   ) {}
 
-  lead(given: unknown[], at: number, use: 'read' | 'write' | 'remove'): void {
+  lead(given: unknown[], at: number, use: Use): void {
     const path = pathIn(given[at]);
     if (path === null) return;
 
     const whole = resolve(path);
-    const found = use === 'read' ? this.files.find(whole, use) : this.files.targetOf(whole, use === 'remove');
+    const { files } = this;
+    const found =
+      use === 'read'
+        ? files.find(whole, use)
+        : use === 'update'
+          ? files.prepareUpdate(whole)
+          : files.targetOf(whole, use === 'remove');
     // A last slash matters in the prefix of `mkdtemp`.
     if (found !== whole) given[at] = (found as string) + (path.endsWith('/') ? '/' : '');
   }
@@ -120,10 +138,10 @@ class ProjectHooks {
     return (opened) => (name === 'opendir' ? withEntries(opened as Dir, listed as Dirent[]) : listed);
   }
 
-  /** Node copies a tree in native code, so all of it must be in one place. */
-  copy(given: unknown[]): void {
+  /** Node copies or moves a tree in native code, so all of it must be in one place. */
+  transfer(given: unknown[], use: 'read' | 'update'): void {
     const path = pathIn(given[0]);
-    this.lead(given, 0, 'read');
+    this.lead(given, 0, use);
     this.lead(given, 1, 'write');
 
     const source = pathIn(given[0]);
@@ -173,8 +191,6 @@ export function hookProject(files: ProjectFiles, standIn: string, applies: () =>
 
   for (const [name, uses] of Object.entries(USES)) {
     hook(name, (given) => {
-      // To move a file is to read it.
-      if (name === 'rename') hooks.lead([given[0]], 0, 'read');
       for (const [at, use] of uses.entries()) if (use !== null) hooks.lead(given, at, use);
     });
   }
@@ -183,8 +199,24 @@ export function hookProject(files: ProjectFiles, standIn: string, applies: () =>
   for (const one of [fs.realpath, fs.realpathSync]) changeArguments(one, 'native', realpath);
   for (const name of ['access', 'exists', 'lstat', 'stat', 'realpath']) hook(name, (given) => hooks.test(name, given));
   for (const name of ['opendir', 'readdir']) hook(name, (given) => hooks.list(name, given));
-  hook('open', (given) => hooks.lead(given, 0, isForWriting(given[1]) ? 'write' : 'read'));
-  hook('cp', (given) => hooks.copy(given));
+  hook('cp', (given) => hooks.transfer(given, 'read'));
+  hook('rename', (given) => {
+    const [source] = given;
+    hooks.transfer(given, 'update');
+    hooks.lead([source], 0, 'remove');
+  });
+
+  // Streams call `open`.
+  hook('open', (given) => hooks.lead(given, 0, useOf(given[1])));
+  for (const [name, usual] of Object.entries({ appendFile: 'a', writeFile: 'w' })) {
+    hook(name, (given) => hooks.lead(given, 0, useOf((given[2] as { flag?: unknown } | undefined)?.flag ?? usual)));
+  }
+
+  const openDatabase: Change = (given) => {
+    const isReadOnly = (given[1] as DatabaseSyncOptions | undefined)?.readOnly === true;
+    if (given[0] !== ':memory:') hooks.lead(given, 0, isReadOnly ? 'read' : 'update');
+  };
+  changeArguments(loadSqlite() ?? {}, 'DatabaseSync', ofUser(openDatabase));
 
   const loadEnvFile: Change = (given) => hooks.lead(Object.assign(given, [given[0] ?? '.env']), 0, 'read');
   changeArguments(process, 'loadEnvFile', ofUser(loadEnvFile));
