@@ -224,17 +224,19 @@ for (const [file, worker] of Object.entries(WORKERS)) {
   });
 }
 
-test('a warning names a bundled ES module that a sent file loads again', async () => {
+test('a sent file cannot import a variable of a bundled module, of which it would see another value', async () => {
   project.write({
-    'twice.mjs': "import './counter.mjs'; export default async (path) => (await import(path)).default;",
+    'twice.mjs': `import { add } from './counter.mjs';
+      export default async (path) => (add(), import(path).then((all) => all.default, ({ message }) => message));`,
   });
 
   const ended = await project.node(
     'main.mjs',
     JSON.stringify(['twice.mjs', './sent/counts.mjs', ['sent', 'counter.mjs']]),
   );
-  assert.deepEqual(resultOf(ended), { here: 1, there: 1 });
-  assert.match(ended.stderr, /counter\.mjs has two instances .* variable count/);
+  const { here, there } = resultOf(ended);
+  assert.equal(here, 2);
+  assert.match(String(there), /counter\.mjs exports the variable count, .*; export an object or a function instead/);
 });
 
 test('a warning names the script that keeps the matches of a computed path out of the bundle', async () => {

@@ -2,7 +2,7 @@
  * Code that Node loads from a file must get the bundled instance of one of the user's modules, not a second one.
  *
  * CommonJS is put into `require.cache`. ES modules have no such cache, so a hook resolves each to a facade that exports
- * the bundled values. A facade cannot follow a variable: a module that exports one is loaded again, with a warning.
+ * the bundled values. A facade cannot follow a variable: its import fails, since a second instance has other state.
  */
 import { realpathSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
@@ -10,12 +10,14 @@ import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import type { Loader, ResolveHook } from './node-loader.js';
 
+type Namespace = Readonly<Record<string, unknown>>;
+
 /** Of all bundled ES modules, by the URL on the client. */
-const namespaces = new Map<string, object>();
+const namespaces = new Map<string, Namespace>();
 /** The URLs of those that no hook knows yet. */
 const unhooked: string[] = [];
-/** The exported names that a module assigns to. Other modules may export them again. */
-const variables = new Set<string>();
+/** The exported names that modules assign to. */
+const variables: (readonly [owner: Namespace, name: string])[] = [];
 
 /** The paths of a client's file on the agent. */
 interface Places {
@@ -36,21 +38,22 @@ function pathsOf(places: readonly string[]): Set<string> {
   return new Set(places.flatMap((place) => [place, orElse(() => realpathSync(place), place)]));
 }
 
-function facadeOf(url: string, place: string): string {
-  const names = Object.keys(namespaces.get(url)!);
-  const variable = names.find((name) => variables.has(name));
+/** Whether an export is a variable of its own module, or of another one from which it is exported again. */
+function isVariable(namespace: Namespace, name: string): boolean {
+  return variables.some(([owner, one]) => one === name && Object.is(owner[name], namespace[name]));
+}
 
-  if (variable === undefined) {
-    const exports = names
-      .map((name) => JSON.stringify(name))
-      .map((name, i) => `const v${i} = all[${name}]; export { v${i} as ${name} };`);
-    return `const all = meteNamespaces.get(${JSON.stringify(url)}); ${exports.join('')}`;
-  }
+function facadeOf(url: string): string {
+  const namespace = namespaces.get(url)!;
+  const names = Object.keys(namespace);
+  const exports = names
+    .map((name) => JSON.stringify(name))
+    .map((name, i) => `const v${i} = all[${name}]; export { v${i} as ${name} };`);
 
-  const file = JSON.stringify(pathToFileURL(place).href);
-  const warning = `mete: warning: ${url} has two instances on the agent, because it exports the variable ${variable}; export an object or a function instead\n`;
-  const ofDefault = names.includes('default') ? `export { default } from ${file};` : '';
-  return `export * from ${file}; ${ofDefault} process.stderr.write(${JSON.stringify(warning)});`;
+  const variable = names.find((name) => isVariable(namespace, name));
+  const reason = `${url} exports the variable ${variable}, which a file outside of its bundle cannot import; export an object or a function instead`;
+  const start = variable === undefined ? '' : `throw new Error(${JSON.stringify(reason)});`;
+  return `${start} const all = meteNamespaces.get(${JSON.stringify(url)}); ${exports.join('')}`;
 }
 
 function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
@@ -71,8 +74,8 @@ function hookFacades(placesOf: PlacesOf): void {
   const facades: Record<string, string> = {};
   for (const url of unhooked.splice(0)) {
     const { place, copies, inPackages } = placesOf(url);
-    for (const path of pathsOf([place, ...copies])) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, place));
-    for (const path of pathsOf(inPackages)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, path));
+    const facade = dataUrl(facadeOf(url));
+    for (const path of pathsOf([place, ...copies, ...inPackages])) facades[pathToFileURL(path).href] = facade;
   }
 
   (Module as unknown as Loader).registerHooks!({ resolve: facadeHook(facades) });
@@ -89,10 +92,10 @@ export function shareModules(placesOf: PlacesOf, hasLinkedPackages: boolean): vo
     }
   };
 
-  const meteShareNamespace = (url: string, namespace: object, assigned: readonly string[]): void => {
+  const meteShareNamespace = (url: string, namespace: Namespace, assigned: readonly string[]): void => {
     namespaces.set(url, namespace);
     unhooked.push(url);
-    for (const name of assigned) if (Object.hasOwn(namespace, name)) variables.add(name);
+    for (const name of assigned) if (Object.hasOwn(namespace, name)) variables.push([namespace, name]);
   };
 
   // A hook slows every later import, so it waits for the first import that may lead to one of the user's files.
