@@ -95,7 +95,7 @@ function devicesField({ deviceIds = [] }: Task | Executor): { deviceIds?: string
 }
 
 export function checkpointExecutor(executor: Executor, effects: Effects): void {
-  const { path, framework, info, directory, user, generated, everSentTask } = executor;
+  const { path, framework, info, directory, user, generated, everSentTask, mounts = [] } = executor;
   const record: CheckpointOf<'EXECUTOR'> = {
     type: 'EXECUTOR',
     frameworkId: framework.id,
@@ -105,6 +105,7 @@ export function checkpointExecutor(executor: Executor, effects: Effects): void {
     sentTask: everSentTask,
     ...(user === null ? {} : { user }),
     ...devicesField(executor),
+    ...(mounts.length === 0 ? {} : { mounts: [...mounts] }),
   };
   checkpoint(effects, `${path}executor.info`, record);
 }

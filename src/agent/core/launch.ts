@@ -14,6 +14,7 @@ import { devicesOfContainer, executorDeviceVariables } from './device-state.js';
 import { makeUuid, uuidText } from './random.js';
 import { durationText } from './durations.js';
 import type { Effects, LaunchExecutor } from './events.js';
+import { mountsOf } from './mounts.js';
 import { addExecutorDeadline, log } from './send.js';
 import { graceMsOf } from './shutdown.js';
 import { agentIdOf, type AgentState, type Executor, type Framework } from './state.js';
@@ -34,7 +35,7 @@ export function sandboxPath(
   return `${workDir}/slaves/${agentId}/frameworks/${frameworkId}/executors/${executorId}/runs/${containerId}`;
 }
 
-type ExecutorRun = Pick<Executor, 'framework' | 'info' | 'containerId' | 'directory' | 'user' | 'generated'>;
+type ExecutorRun = Pick<Executor, 'framework' | 'info' | 'containerId' | 'directory' | 'user' | 'generated' | 'mounts'>;
 
 /** Adds a new or recovered executor, which has yet to subscribe. */
 export function addExecutor(state: AgentState, run: ExecutorRun): Executor {
@@ -99,7 +100,8 @@ export function launchRun(
 ): Executor {
   const containerId = uuidText(makeUuid(state.random)) as ContainerId;
   const directory = sandboxPath(state.config.workDir, agentIdOf(state), framework.id, info.executorId, containerId);
-  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated });
+  const mounts = generated ? undefined : mountsOf(info, tasks);
+  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated, mounts });
   if (!framework.stored) checkpointFramework(framework, effects);
   checkpointExecutor(executor, effects);
   // Otherwise it is started when it has its devices (devices.ts).

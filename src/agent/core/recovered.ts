@@ -30,6 +30,7 @@ export interface RecoveredExecutor {
   readonly user: string | null;
   readonly generated: boolean;
   readonly sentTask: boolean;
+  readonly mounts?: readonly string[];
   readonly deviceIds?: readonly string[];
   /** Null if the agent crashed before it recorded the process. */
   readonly forked: { readonly pid: number; readonly startTicks: number } | null;
@@ -218,7 +219,7 @@ function executorOf(
   executor: CheckpointOf<'EXECUTOR'>,
   run: RunDraft,
 ): RecoveredExecutor {
-  const { executorInfo: info, directory, user = null, generated, sentTask } = executor;
+  const { executorInfo: info, directory, user = null, generated, sentTask, mounts } = executor;
   const forked = run.forked === null ? null : { pid: run.forked.pid, startTicks: run.forked.startTicks };
   const tasks: RecoveredTask[] = [];
   for (const [taskId, task] of run.tasks) {
@@ -226,7 +227,8 @@ function executorOf(
     if (recovered === null) draft.errors.push(`runs/${containerId}/tasks/${taskId}: incomplete records`);
     else tasks.push(recovered);
   }
-  return { containerId, info, directory, user, generated, sentTask, forked, tasks, ...devicesIn(executor) };
+  const held = { ...devicesIn(executor), ...(mounts && { mounts }) };
+  return { containerId, info, directory, user, generated, sentTask, forked, tasks, ...held };
 }
 
 function devicesIn({ deviceIds }: CheckpointOf<'EXECUTOR' | 'TASK'>): Pick<RecoveredTask, 'deviceIds'> {

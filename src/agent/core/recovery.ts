@@ -54,8 +54,8 @@ function restoreFramework(state: AgentState, { info, executors }: RecoveredFrame
 }
 
 function restoreExecutor(state: AgentState, framework: Framework, recovered: RecoveredExecutor): void {
-  const { containerId, info, directory, user, generated, forked } = recovered;
-  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated });
+  const { containerId, info, directory, user, generated, forked, mounts } = recovered;
+  const executor = addExecutor(state, { framework, info, containerId, directory, user, generated, mounts });
   executor.everSentTask = recovered.sentTask;
   if (forked !== null) setPid(executor, forked.pid);
   state.recovering.add(containerId);

@@ -15,6 +15,7 @@ import type { Effects } from './events.js';
 import { deliver } from './executors.js';
 import { ensureFramework, refreshFramework } from './frameworks.js';
 import { launchExecutor } from './launch.js';
+import { mountRefusal } from './mounts.js';
 import { knowsCheckpointed } from './resource-operations.js';
 import { removeFrameworkIfIdle } from './removal.js';
 import { dropMessage, log, sendExited } from './send.js';
@@ -99,7 +100,7 @@ function run(
     return;
   }
   refreshFramework(framework, frameworkInfo, effects);
-  const [reason, text] = taskRefusal(state, launch) ?? executorRefusal(launch) ?? [];
+  const [reason, text] = taskRefusal(state, launch) ?? executorRefusal(launch) ?? volumeRefusal(launch) ?? [];
   if (reason !== undefined && text !== undefined) drop(state, launch, reason, text, effects);
   else place(state, launch, effects);
 }
@@ -157,6 +158,12 @@ function executorRefusal({ framework, executorInfo, tasks, group, launchExecutor
   }
   if (launches || executor !== undefined) return null;
   return ['REASON_EXECUTOR_TERMINATED', 'No executor is expected to launch and there is none running'];
+}
+
+function volumeRefusal({ framework, executorInfo, tasks }: Launch): Refusal | null {
+  const executor = framework.executors.get(executorInfo.executorId);
+  const text = executor === undefined ? null : mountRefusal(executor, tasks);
+  return text === null ? null : ['REASON_TASK_INVALID', text];
 }
 
 /** Sends a status for each rejected task, and corrects the master's record of the executor. */

@@ -37,6 +37,7 @@ import type { Isolation } from './isolation.js';
 import { HostedExecutor, HostedExecutors, type HostedExecutorsOptions } from './hosted-executors.js';
 import type { TaskSecrets } from './task-secrets.js';
 import { codeDirectoryOf, pathWithProgram, type WorkDir } from './work-dir.js';
+import { checkLinkable } from './volumes.js';
 
 export interface ExecutorsOptions extends Pick<CoreAccess, 'push' | 'now'> {
   readonly workDir: WorkDir;
@@ -187,7 +188,11 @@ async function start(
     prepareSandbox: async () => {
       if (secretFiles === undefined) createFiles();
       await fetchUris(options.fetcher, effect, { directory, user, signal });
-      if (!hasImage(container)) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
+      if (hasImage(container)) return;
+
+      // The tasks of a group may have images.
+      if (executorInfo.type !== 'DEFAULT') checkLinkable(resources);
+      linkVolumes(openVolumes(workDir.path, resources, directory), directory);
     },
   };
   const { group } = child;

@@ -27,6 +27,7 @@ import type { CommandHosts, GivenTask, HostedEvents, NestedRequest } from './com
 import type { TaskSecrets } from './task-secrets.js';
 import { pathWithProgram, type WorkDir } from './work-dir.js';
 import type { Isolation } from './isolation.js';
+import { checkLinkable } from './volumes.js';
 
 export interface HostedExecutorsOptions {
   readonly hosts: CommandHosts;
@@ -151,7 +152,10 @@ export class HostedExecutors {
         secretFiles,
         fetchAs: awaitsImage ? (owner) => fetch(effect, owner, signal) : undefined,
       });
-      if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
+      if (setup === null) {
+        checkLinkable(resources);
+        linkVolumes(openVolumes(workDir.path, resources, directory), directory);
+      }
       const executor = new HostedExecutor(hosts, containerId, directory, group);
       await hosts.start(this.containerOf(effect, user, group, setup), this.eventsOf(executor));
       return executor;
@@ -245,6 +249,7 @@ export class HostedExecutors {
 
       // Unlike a container, a plain process reaches its sandbox by the path on the machine.
       guardGroup(parentDirectory);
+      checkLinkable(resources);
       linkVolumes(openVolumes(workDir.path, resources, directory), directory);
       return null;
     } catch (error) {

@@ -1,5 +1,5 @@
 /** Changes to persistent volumes while the agent runs. */
-import { basename } from 'node:path';
+import { basename, normalize } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { errorMessage } from '../../base/errors.js';
 import { linkVolumes, openVolumes, removeVolumes } from '../../containers/sandbox/persistent-volumes.js';
@@ -17,15 +17,25 @@ interface Options {
 
 type Change<Type extends AgentEffect['type']> = Extract<AgentEffect, { readonly type: Type }>;
 
+/** Throws Error for a volume that a process without an image cannot get. It would write past the volume. */
+export function checkLinkable(resources: readonly Resource[]): void {
+  for (const { disk } of resources) {
+    const path = disk?.persistence === undefined ? undefined : disk.volume?.containerPath;
+    if (path === undefined || !/^(?:\/|\.\.(?:\/|$)|\.\/?$)/.test(normalize(path))) continue;
+    throw new Error(`the persistent volume at ${path} needs an image, or a container_path below the sandbox`);
+  }
+}
+
 /**
  * Links the volumes of later tasks into the sandbox of a custom executor. If that fails, the executor ends, as in Mesos:
- * a task would write its data into the sandbox, and lose it. A container with an image cannot get more volumes.
+ * a task would write its data into the sandbox, and lose it. A container with an image has all of them already.
  */
 function link({ workDir }: Options, core: CoreAccess, executor: Executor, resources: readonly Resource[]): void {
   const { containerId, directory, info } = executor;
   if (hasImage(info.container)) return;
 
   try {
+    if (info.type !== 'DEFAULT') checkLinkable(resources);
     const [taken] = linkVolumes(openVolumes(workDir.path, resources, directory), directory, true);
     if (taken !== undefined) throw new Error(`the executor has a file at ${taken}`);
   } catch (error) {

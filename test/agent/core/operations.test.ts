@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import type { OperationMessage } from '../../../src/protocol/messages/offer.js';
+import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { viewState } from '../../../src/agent/core/views.js';
-import { Harness, launched, only, sent, task, updates } from './harness.js';
+import { executorInfo, Harness, launched, only, sent, task, updates } from './harness.js';
 
 const RESOURCES = parseResources('cpus:4;mem:1024;disk:100;mem(dev):64');
 const DYNAMIC = { type: 'DYNAMIC', role: 'dev' } as const;
@@ -71,6 +72,26 @@ test('[A84] a running executor gets the persistent volumes of later tasks', () =
   assert.deepEqual(links(), [[agent.executor().directory, ['v1']]]);
   agent.run(task('t3'));
   assert.deepEqual(links(), []);
+});
+
+test('[A84] an executor with an image refuses a task with a volume that its container lacks', () => {
+  const container = { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: 'db' } } } } as const;
+  const other: Resource = { ...volume(20), disk: { ...volume(20).disk, persistence: { id: 'v2' } } };
+  const taskWith = (id: string, data: Resource): TaskInfo =>
+    task(id, { executor: executorInfo('e1', { container }), resources: [scalar('cpus', 1), data] });
+
+  const agent = Harness.registered({ resources: RESOURCES });
+  agent.fromMaster({ type: 'CHECKPOINT_RESOURCES', resources: [volume(30), other] });
+  agent.run(taskWith('t1', volume(30)));
+  agent.take();
+
+  agent.run(taskWith('t2', other));
+  const [refusal] = sent(agent.take(), 'STATUS_UPDATE');
+  assert.equal(refusal?.update.status.reason, 'REASON_TASK_INVALID');
+  assert.match(refusal.update.status.message!, /'e1' has an image, and was started without the persistent volume 'v2'/);
+
+  agent.run(taskWith('t3', volume(30)));
+  assert.deepEqual([...agent.executor().queued.keys()], ['t1', 't3']);
 });
 
 test('[C23] a registration has the configured resources and the reservations separately', () => {

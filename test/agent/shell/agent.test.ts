@@ -346,6 +346,12 @@ test('[A84] tasks find their persistent volumes in their sandbox, also those of 
   }
   const path = join(other.workDir, 'slaves', agentId, 'frameworks', stateful.frameworkId, 'executors');
   assert.equal(readFileSync(join(path, 'of-reads/runs/latest/tasks/reads/stdout'), 'utf8'), 'kept\n');
+
+  // Without an image, nothing would lead from an absolute path to the volume.
+  const elsewhere = { ...volume, disk: { ...disk, volume: { ...disk.volume, containerPath: '/var/db' } } };
+  await stateful.launchOn('widgets', [command('absolute', 'true', { resources: [...needs, elsewhere] })]);
+  assert.match((await stateful.ended('absolute')).message!, /the persistent volume at \/var\/db needs an image/);
+
   const executor = { ...executorOf('custom'), command: { value: 'sleep 1000' } };
   await stateful.launchOn('widgets', [{ taskId: 'plain' as TaskId, executor }]);
   await stateful.launchOn('widgets', [{ taskId: 'later' as TaskId, executor, resources: [...needs, volume] }]);
