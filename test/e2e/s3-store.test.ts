@@ -1,7 +1,7 @@
 /** The file store in a bucket of a real S3 server, and standby masters with and without a store. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
@@ -92,6 +92,11 @@ test('standbys without a store take small jobs, and name the setting for others'
     ground.run(['run', '--master', url, ...flags, '--file', file, '--', 'wc', '-c', file]);
 
   assert.equal((await run('small', '--count', '1')).stdout, '50000 small\n');
+  for (const name of ['site/cache/pages', 'site/data']) mkdirSync(join(ground.directory, name), { recursive: true });
+  for (const name of ['a.txt', 'b.tar']) writeFileSync(join(ground.directory, 'site/data', name), 'x'.repeat(5000));
+  const listing = ['run', '--master', url, '--count', '1', '--file', 'site', '--', 'sh', '-c', 'ls -d site/*/*'];
+  assert.equal(await ground.succeed(listing), 'site/cache/pages\nsite/data/a.txt\nsite/data/b.tar\n');
+
   assert.equal((await run('large')).stdout, '500000 large\n');
   const { code, stderr } = await run('large', '--detach');
   assert.deepEqual([code, /256 KiB.*start the masters with --store/.test(stderr)], [64, true], stderr);

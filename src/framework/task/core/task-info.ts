@@ -96,7 +96,8 @@ function uriOf({ name, text = '', base64, url, digest, executable = false, extra
   if (digest !== undefined) return { value: printStoreUri({ digest }), outputFile: name, executable, extract };
 
   const value = url ?? (base64 === undefined ? `data:,${encodeURIComponent(text)}` : `data:;base64,${base64}`);
-  return { value, outputFile: name, executable, extract };
+  // Agents remove a cached archive after they have extracted it. Else `*` would match a sent file and its archive.
+  return { value, outputFile: name, executable, extract, ...(extract && base64 !== undefined ? { cache: true } : {}) };
 }
 
 function containerOf(name: string, networkInfos: NetworkInfos = []): ContainerInfo {

@@ -78,7 +78,11 @@ export async function carriedFiles(
 
   const all = withFiles(local, listed);
   const moved = <T extends { readonly name: string }>(one: T): T => ({ ...one, name: `${CARRIED_FOLDER}/${one.name}` });
-  return { entries: all.entries.map(moved), singleFiles: () => all.singleFiles()?.map(moved) ?? null };
+  return {
+    entries: all.entries.map(moved),
+    singleFiles: () => all.singleFiles()?.map(moved) ?? null,
+    emptyFolders: () => all.emptyFolders().map(moved),
+  };
 }
 
 /** Where a driver writes the file of `--out`. */

@@ -3,8 +3,9 @@
  * that arrive alike either way are written into the description, and all files if the cluster has no store.
  */
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { invalid, type MeteError } from '../../../../base/errors.js';
 import { pathOf } from '../../../../base/file-names.js';
@@ -12,6 +13,7 @@ import { MIB } from '../../../../base/size.js';
 import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import type { PackedFile } from '../detached/package.js';
 import { type FileSource, modeOf, readTree } from '../../../../framework/task/shell/local-tree.js';
+import { END_OF_ARCHIVE, tarEntry } from '../../../../framework/task/shell/tar-stream.js';
 import { skipOrThrow, type TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 import type { StoreClient, StoreObstacle } from './store-client.js';
 
@@ -32,6 +34,8 @@ export interface LocalFiles {
   readonly entries: readonly TreeEntry[];
   /** For clusters without a store: only the regular files, with all links followed; null if they are too many. */
   singleFiles(): SingleFile[] | null;
+  /** For the same clusters: the folders that no file creates. */
+  emptyFolders(): TreeEntry[];
 }
 
 export function packed(path: string, name: string): PackedFile {
@@ -56,7 +60,12 @@ export function localFiles(sources: readonly FileSource[], print?: (text: string
     }
     return files;
   };
-  return { entries: [...readTree(sources, { warn })], singleFiles };
+  const emptyFolders = (): TreeEntry[] => {
+    const all = [...readTree(sources, { keepsLinks: false, warn })];
+    const parents = new Set(all.map(({ name }) => dirname(name)));
+    return all.filter(({ kind, name }) => kind === 'folder' && !parents.has(name));
+  };
+  return { entries: [...readTree(sources, { warn })], singleFiles, emptyFolders };
 }
 
 /** Adds files that mete has made or found itself. */
@@ -68,7 +77,7 @@ export function withFiles(local: LocalFiles, more: readonly PackedFile[]): Local
     const files = local.singleFiles()?.concat(more) ?? null;
     return files === null || files.length > MAX_SINGLE_FILES ? null : files;
   };
-  return { entries: [...local.entries, ...added], singleFiles };
+  return { ...local, entries: [...local.entries, ...added], singleFiles };
 }
 
 function readUnlessSkipped(file: SingleFile): Buffer | null {
@@ -80,24 +89,36 @@ function readUnlessSkipped(file: SingleFile): Buffer | null {
   }
 }
 
+/** An item is a file, so folders travel in an archive. Its name differs from those of the job's other archives. */
+function archiveOf(folders: readonly TreeEntry[]): JobFile[] {
+  if (folders.length === 0) return [];
+
+  const archive = Buffer.concat([...folders.flatMap((folder) => [...tarEntry(folder)]), END_OF_ARCHIVE]);
+  const name = `.mete-folders-${createHash('sha256').update(archive).digest('hex').slice(0, 16)}.tar.gz`;
+  return [{ name, base64: gzipSync(archive).toString('base64'), extract: true }];
+}
+
 /** The files as parts of a description; null if they are far too large or many. Agents extract no executable. */
 export function embedded(local: LocalFiles, mayCompress = true): JobFile[] | null {
   const files = local.singleFiles();
   if (files === null || files.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_EMBEDDED_BYTES) return null;
 
   const names = new Set(files.map(({ name }) => name));
-  return files.flatMap((file): JobFile | [] => {
+  const items = files.flatMap((file): JobFile | [] => {
     const { name, isExecutable = false } = file;
     const bytes = readUnlessSkipped(file);
     if (bytes === null) return [];
 
-    if (mayCompress && bytes.length > SMALL_BYTES && !isExecutable && !names.has(`${name}.gz`)) {
+    // An agent would unpack all of a `.tar.gz`.
+    const isCompressible = !isExecutable && !name.endsWith('.tar') && !names.has(`${name}.gz`);
+    if (mayCompress && bytes.length > SMALL_BYTES && isCompressible) {
       return { name: `${name}.gz`, base64: gzipSync(bytes).toString('base64'), extract: true };
     }
 
     const content = isUtf8(bytes) ? { text: bytes.toString() } : { base64: bytes.toString('base64') };
     return { name, ...content, ...(isExecutable ? { executable: true } : {}) };
   });
+  return [...items, ...archiveOf(local.emptyFolders())];
 }
 
 /** Whether the files arrive in a description just as through the store, and sooner. */
