@@ -43,7 +43,7 @@ import {
   wantedCount,
 } from './state.js';
 import { timerOf, TIMERS } from './timers.js';
-import { changeSpec, fallbackOf, nextVersion, restoredSpec } from './versions.js';
+import { changeSpec, fallbackOf, nextVersion, restoredSpec, unstoredFilesOf } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
 export function matchCount(state: ControllerState, job: Job): void {
@@ -354,7 +354,9 @@ export function rollBack(
     revision,
   } = job.stored;
   const reason = why ?? 'requested by a user';
-  const message = `revision ${revision} was rolled back: ${reason}`;
+  const unstored = unstoredFilesOf(target.spec).join(', ');
+  const limit = unstored === '' ? '' : `; not restored, but downloaded at each start: ${unstored}`;
+  const message = `revision ${revision} was rolled back: ${reason}${limit}`;
   if (why !== null) notify(state, job, 'rolled-back', message);
   const spec = restoredSpec(job, target);
   // A version that waits for its predecessors outlasts the failure of the one before.

@@ -88,6 +88,17 @@ test('a version that does not become healthy is rolled back to the last one that
   assert.equal(on.job().message, `revision 3 was rolled back: ${why}`);
 });
 
+test('a rollback names the files that it cannot restore', () => {
+  const files = [{ name: 'app.jar', url: 'https://files.example/latest.jar' }];
+  const on = serving({ files });
+  on.apply({ ...WEB, files, labels: { health: 'never' } });
+  on.advance(70_000);
+  assert.match(
+    on.job().message,
+    /^revision 2 was rolled back: .*; not restored, but downloaded at each start: app\.jar$/,
+  );
+});
+
 test('a version that cannot start is rolled back at its deadline, also by a new leader', () => {
   const on = serving({});
   on.apply({ ...WEB, resources: { cpus: 100 }, update: { progressDeadline: '1mins' } });

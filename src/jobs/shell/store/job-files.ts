@@ -5,7 +5,7 @@ import { parseStoreUri, printStoreUri } from '../../../protocol/file-store.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { JobCall } from '../../core/events.js';
-import { previousOf } from '../../core/versions.js';
+import { previousOf, unstoredFilesOf } from '../../core/versions.js';
 import type { JobControllers } from '../job-controllers.js';
 import type { JobSession } from '../session.js';
 import type { FileStore } from './file-store.js';
@@ -40,20 +40,25 @@ export async function confirmFiles(
   }
 }
 
-/** Throws MeteError INVALID_ARGUMENT if a rollback would lead to a version whose files are lost. */
+/** Throws MeteError INVALID_ARGUMENT if a rollback would lead to a version whose files are lost, or unknown. */
 export async function confirmRollback(
   store: FileStore | null,
   session: JobSession,
   call: Extract<JobCall, { type: 'ROLLBACK' }>,
 ): Promise<void> {
-  if (store === null) return;
-
   const job = session.find(call.name)?.job;
   const { revision } = call;
   if (job === undefined || (revision === undefined && job.stored.pending !== undefined)) return;
 
   const target = revision === undefined ? previousOf(job) : job.versions.find((one) => one.revision === revision);
   if (target === undefined) return;
+
+  const [unstored] = unstoredFilesOf(target.spec);
+  if (unstored !== undefined) {
+    const reason = `its file ${unstored} is not in the store, and its URL may have another content by now`;
+    throw invalid('revision', target.revision, reason, 'check the URL, and apply that version again');
+  }
+  if (store === null) return;
 
   for (const digest of digestsOf(target.spec)) {
     if ((await store.locate(spaceOf(job.stored.principal ?? null), digest)) !== null) continue;
