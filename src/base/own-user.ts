@@ -26,8 +26,16 @@ export function ownUser(): string {
   return name ?? (process.env['MESOS_SANDBOX'] === undefined ? NO_ACCOUNT : 'root');
 }
 
-/** The user of a framework. If none is named, the master may replace the login by the principal's task user. */
-export function frameworkUser(named?: string): { readonly user: string; readonly userIsLogin?: boolean } {
+/**
+ * The user of a framework. If none is named, the master may replace the login by the principal's task user. It also
+ * replaces root, unless a user has named it: the flags of a driver have root for the default, too.
+ */
+export function frameworkUser(
+  named?: string,
+  isDriver = false,
+): { readonly user: string; readonly userIsLogin?: boolean } {
+  if (named === 'root' && !isDriver) return { user: named, userIsLogin: false };
+
   const user = named ?? ownUser();
   return named !== undefined || user === 'root' ? { user } : { user, userIsLogin: true };
 }

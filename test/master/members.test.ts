@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aclsOfMembers } from '../../src/authorizer/acls.js';
 import type { Purpose } from '../../src/base/peer-certificate.js';
+import { frameworkUser } from '../../src/base/own-user.js';
 import { taskUserOf } from '../../src/base/task-user.js';
 import type { FrameworkInfo } from '../../src/protocol/messages/framework.js';
 import { PREEMPTION_LABELS } from '../../src/protocol/messages/preemption-labels.js';
@@ -40,9 +41,9 @@ test("a user's framework runs as their task user, and an operator's as the user 
     assert.equal(outcomeOf(world, 'ann', info), taskUserOf('ann'));
   }
   assert.equal(outcomeOf(world, 'ann', { user: 'login' }, true), taskUserOf('ann'));
-  for (const user of ['daemon', 'mete-task', taskUserOf('bob')]) {
+  for (const user of ['root', 'daemon', 'mete-task', taskUserOf('bob')]) {
     assert.equal(
-      outcomeOf(world, 'ann', { user }),
+      outcomeOf(world, 'ann', frameworkUser(user)),
       `ann is not authorized to run tasks as user ${user} (only operators may)`,
     );
   }

@@ -261,8 +261,8 @@ export function readRoutes(options: ReadOptions): Route[] {
     json('/maintenance/status', (_query, principal) => [printV1Json(clusterStatus, statusOf(context, principal))]),
     json('/permissions/user', (query, principal) => {
       const login = query.get('login') ?? 'root';
-      const isReplaced = isLimitedMember(authorizer, principal) || replacesLogin(state, principal, login);
-      return whole({ user: isReplaced ? 'root' : login });
+      const confined = isLimitedMember(authorizer, principal);
+      return whole({ user: confined || replacesLogin(state, principal, login) ? 'root' : login, confined });
     }),
     json(
       '/permissions/caller',

@@ -106,7 +106,9 @@ export const frameworkInfo = object(
     labels: optional(labels),
     offerFilters: optional(offerFilters),
     runsJobs: optional(flag('It runs the jobs of a principal. Only the master sets it; calls cannot.')),
-    userIsLogin: optional(flag('`user` is only a default, which the task user may replace. Only in calls.')),
+    userIsLogin: optional(
+      flag('`user` is only a default, which the task user may replace; absent: only root is. Only in calls.'),
+    ),
   },
   'A framework.',
 );

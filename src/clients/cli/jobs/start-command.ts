@@ -144,7 +144,7 @@ async function submit(
 
   const local = withFiles(task.files, input === null ? [] : [input]);
   const describe = async () => {
-    const user = userOfJob(task.template.user ?? (await defaultUser(client.request)));
+    const user = userOfJob(await defaultUser(client.request, task.template.user));
     return specOf({ ...given, user, stdin: input?.name }, local, client);
   };
   if (isAsked || driver === null) {

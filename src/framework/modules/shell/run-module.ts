@@ -280,7 +280,7 @@ function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpe
   const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
   const principal = given.principal ?? given.credential?.principal;
   return {
-    ...frameworkUser(given.task?.user),
+    ...frameworkUser(given.task?.user, given.isDriver),
     name: given.name ?? `mete ${module.name}`,
     failoverTimeoutSeconds: failoverSecondsOf(given),
     checkpoint: given.checkpoint ?? true,

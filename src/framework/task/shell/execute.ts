@@ -75,7 +75,7 @@ export async function executeCommand(options: ExecuteOptions): Promise<TaskStatu
 function frameworkInfoOf(options: ExecuteOptions, user: string | undefined): FrameworkInfo {
   const { name, task, principal, credential, frameworkId } = options;
   return {
-    ...frameworkUser(user),
+    ...frameworkUser(user, frameworkId !== undefined),
     ...commandFramework(name),
     roles: [roleOf(task)],
     capabilities: CLIENT_CAPABILITIES,

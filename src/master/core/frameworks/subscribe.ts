@@ -155,12 +155,13 @@ function withIdentity<C extends Subscription>(state: MasterState, link: LinkReco
 function userFor(
   state: MasterState,
   link: LinkRecord | undefined,
-  { user, userIsLogin = false }: FrameworkInfo,
+  { user, userIsLogin }: FrameworkInfo,
   principal: string | null,
 ): string {
   const confined = confinedPrincipalOf(state, link);
-  if (confined === null) return userIsLogin && replacesLogin(state, principal, user) ? 'root' : user;
-  return userIsLogin || link?.isV1 === true || user === 'root' || user === '' ? taskUserOf(confined) : user;
+  if (confined === null) return userIsLogin === true && replacesLogin(state, principal, user) ? 'root' : user;
+  const isDefault = userIsLogin ?? (link?.isV1 === true || user === 'root' || user === '');
+  return isDefault ? taskUserOf(confined) : user;
 }
 
 function subscribeNew(

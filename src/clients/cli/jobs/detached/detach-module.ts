@@ -107,7 +107,8 @@ async function fieldsOf(
   client: JobClient,
 ): Promise<Fields> {
   const { request, rest, config, driverResources, fields } = given;
-  const { master, user = await defaultUser(client.request) } = config;
+  const { master } = config;
+  const user = await defaultUser(client.request, config.user);
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
   const leading = [
