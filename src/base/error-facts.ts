@@ -21,6 +21,8 @@ export interface ErrorFacts {
   readonly principal?: string;
   /** The priority that the list `set_priorities` denies. */
   readonly priority?: number;
+  /** CERTIFICATE_REJECTED: it is revoked, so no retry with it can succeed. */
+  readonly isRevoked?: boolean;
   /** The parts of a server's message, from which its client words an error of its own. */
   readonly field?: string;
   readonly value?: string;

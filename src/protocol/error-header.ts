@@ -6,11 +6,12 @@ const ERROR_HEADER = 'mete-error';
 /** Clients limit the size of all headers to 16 KiB. */
 const TEXT_LENGTH = 400;
 
-const TYPES: Readonly<Record<keyof ErrorFacts, 'string' | 'number'>> = {
+const TYPES: Readonly<Record<keyof ErrorFacts, 'string' | 'number' | 'boolean'>> = {
   kind: 'string',
   acl: 'string',
   principal: 'string',
   priority: 'number',
+  isRevoked: 'boolean',
   field: 'string',
   value: 'string',
   cause: 'string',

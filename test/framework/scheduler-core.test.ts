@@ -91,6 +91,18 @@ test('it connects, subscribes and is notified', () => {
   assert.equal(bench.timers.get('heartbeat'), 1000 + 75_000);
 });
 
+test('a subscribed framework ends when its certificate is revoked, and retries after other rejections', () => {
+  const rejected = (isRevoked: boolean): Bench => {
+    const bench = new Bench().subscribe().give({ type: 'LinkClosed', at: 2000, link: 1, reason: 'closed' });
+    const facts = { kind: 'CERTIFICATE_REJECTED', cause: 'why', isRevoked } as const;
+    return bench.fire('connect').give({ type: 'MasterUnreachable', at: bench.nowMs, reason: '403', facts });
+  };
+
+  const ended = rejected(true);
+  assert.deepEqual([ended.notices(), ended.of('Stopped')], [['ERROR'], [{ type: 'Stopped', error: 'why' }]]);
+  assert.ok(rejected(false).timers.has('connect'));
+});
+
 test('after a disconnect offers are void, and it resubscribes with the same id in both fields', () => {
   const bench = new Bench().subscribe();
   launch(bench);

@@ -45,9 +45,9 @@ export interface Refusal {
   readonly facts?: ErrorFacts;
 }
 
-function certificateRefusal(cause: string, hint?: string): Refusal {
+function certificateRefusal(cause: string, hint?: string, isRevoked?: true): Refusal {
   const text = `Certificate rejected: ${cause}${hint === undefined ? '' : `; ${hint}`}`;
-  return { status: 403, text, facts: { kind: 'CERTIFICATE_REJECTED', cause, ...defined({ hint }) } };
+  return { status: 403, text, facts: { kind: 'CERTIFICATE_REJECTED', cause, ...defined({ hint, isRevoked }) } };
 }
 
 /** What is known about the client of a connection. */
@@ -87,7 +87,7 @@ function clientOf(socket: TLSSocket, tls: TlsIdentity): Peer {
   // The audit log should say whose certificate is still in use.
   const name = code === 'CERT_REVOKED' || code === 'CERT_HAS_EXPIRED' ? peerOf(certificate)?.name : undefined;
   const named = name === undefined ? reason : `${reason} (CN=${name})`;
-  return { refusal: certificateRefusal(named, hint), isLocal: false };
+  return { refusal: certificateRefusal(named, hint, code === 'CERT_REVOKED' || undefined), isLocal: false };
 }
 
 export interface TlsPortOptions extends Pick<ListenOptions, 'localPaths' | 'isOwnToken' | 'onRefused'> {

@@ -16,6 +16,8 @@ export interface Daemon extends Running {
 
 export interface Machine {
   readonly directory: string;
+  /** The command that enters its network. */
+  readonly through: readonly string[];
   /** Runs a line such as `mete agents`; a line that it takes from the manual may have a comment. */
   run(line: string, ...more: string[]): Promise<Ended>;
   succeed(line: string, ...more: string[]): Promise<string>;
@@ -48,6 +50,7 @@ export function machineOn(ground: Ground, name: string, through: readonly string
   const run: Machine['run'] = (line, ...more) => ground.run([...argsOf(line), ...more], { env: clientEnv, through });
   return {
     directory,
+    through,
     run,
     succeed: (line, ...more) => ground.succeed([...argsOf(line), ...more], { env: clientEnv, through }),
     async serve(line, program) {

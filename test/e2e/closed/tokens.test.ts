@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { NO_NETWORK } from '../../faults/network.js';
 import { endOf, PROGRAM, waitFor } from '../ground.js';
 import { blocksOf } from '../page.js';
-import { type Daemon, type Machine, type Machines, MASTER, openMachines, TOKEN } from './machines.js';
+import { type Daemon, type Machine, machineOn, type Machines, MASTER, openMachines, TOKEN } from './machines.js';
 
 const LINES = blocksOf('operate/deploy.md', 'Example: three machines and a laptop')[0]!.trim().split('\n');
 const [startMaster = '', startSecond = '', startThird = '', invite = '', joinCluster = ''] = LINES;
@@ -81,6 +81,40 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
 
     const script = `${process.execPath} ${PROGRAM} slurm squeue -h -o %j | grep -x inner`;
     await first.succeed('mete slurm sbatch --wait -J inner -o /dev/null --wrap', script);
+  });
+
+  test('a user cannot name root, and learns that their task user cannot write the output of sbatch', async () => {
+    for (const line of [
+      'mete run --user root -- id -u',
+      'mete run --user root pi',
+      'mete run -d --user root -- id -u',
+    ]) {
+      const { code, stderr } = await laptop.run(line);
+      assert.deepEqual([code, /as user root/.test(stderr)], [64, true], `${line}: ${stderr}`);
+    }
+
+    const folder = join(all.ground.directory, 'private');
+    mkdirSync(folder, { mode: 0o755 });
+    for (const flags of ['', '--array 1-2', '--nodes 2']) {
+      const line = `mete slurm sbatch --wait --chdir / -o ${folder}/out-%j ${flags} --wrap true`;
+      const { code, stderr } = await laptop.run(line);
+      assert.notEqual(code, 0);
+      assert.match(stderr, /could not start: Cannot write stdout to \S+ as user .*: Permission denied/);
+    }
+  });
+
+  test('the commands of a revoked user end with the reason', async () => {
+    const guest = machineOn(all.ground, 'guest', laptop.through);
+    await guest.succeed(withToken(joinCluster, await first.succeed('mete invite guest')));
+    const command = guest.run('mete run --name guest -- sh -c', 'echo started; sleep 1000');
+    await first.until('mete logs guest', /started/);
+    const running = [command, guest.run('mete run pi --points 1000000000000')];
+    await first.until('mete frameworks', /mete pi/);
+
+    await first.succeed('mete revoke guest');
+    for (const { code, stderr } of await Promise.all(running)) {
+      assert.deepEqual([code, /is revoked \(CN=guest\)/.test(stderr.trim().split('\n').at(-1)!)], [64, true], stderr);
+    }
   });
 
   test("a user's program connects with the saved certificate, and learns which file a call lacks", async () => {

@@ -1,4 +1,5 @@
 /** The scheduler core. Cores that contain a scheduler call `stepScheduler`. */
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { call, statusesOfDropped, stop } from './calls.js';
 import type { Effects, Notice, SchedulerEffect, SchedulerInput } from './events.js';
@@ -24,7 +25,7 @@ export function stepScheduler(state: SchedulerState, event: SchedulerInput, effe
     case 'MasterDetected':
       return masterDetected(state, event.master, effects);
     case 'MasterUnreachable':
-      return state.phase === 'CONNECTING' ? disconnect(state, event.reason, effects, event.facts) : NOTHING;
+      return state.phase === 'CONNECTING' ? unreachable(state, event.reason, event.facts ?? {}, effects) : NOTHING;
     case 'LinkClosed':
       if (event.link !== state.link) return NOTHING;
       state.link = null;
@@ -44,6 +45,15 @@ export function stepScheduler(state: SchedulerState, event: SchedulerInput, effe
 }
 
 const NOTHING: readonly Notice[] = [];
+
+/** A subscribed framework retries for ever, unless its certificate is revoked. The first connection has a timeout. */
+function unreachable(state: SchedulerState, reason: string, facts: ErrorFacts, effects: Effects): readonly Notice[] {
+  if (facts.isRevoked !== true || state.frameworkId === null) return disconnect(state, reason, effects, facts);
+
+  const message = facts.cause ?? reason;
+  stop(state, true, message, effects);
+  return [{ type: 'ERROR', message, facts }];
+}
 
 function received(state: SchedulerState, message: SchedulerEvent, effects: Effects): readonly Notice[] {
   state.lastMessageMs = state.nowMs;

@@ -59,5 +59,5 @@ export function rejectedError(name: string, { message, facts = {} }: Rejection, 
     facts.acl === 'register_frameworks'
       ? 'choose a role (--role) that the ACL register_frameworks permits to your principal; mete permissions lists them'
       : 'check its role, user and principal; `mete help connection` has the flags for passwords and certificates';
-  return new MeteError('FORBIDDEN', { field, value: name, reason: message, hint, facts });
+  return new MeteError('FORBIDDEN', { field, value: name, reason: message, hint: facts.hint ?? hint, facts });
 }
