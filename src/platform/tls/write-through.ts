@@ -37,6 +37,10 @@ export function connectWriteThrough(tcp: Socket, options: ConnectionOptions): TL
   const stream = streamOver(tcp);
   const socket = connect({ ...options, socket: stream });
 
+  // The end of the peer must end TLS first, which still reads and writes through the layers below.
+  tcp.allowHalfOpen = true;
+  socket.allowHalfOpen = false;
+
   // With a Node that lacks the function, the connection works like any other.
   const adapter = (socket as { _handle?: { _parentWrap?: StreamAdapter } })._handle?._parentWrap;
   if (adapter?.finishWrite === undefined) return socket;
@@ -44,7 +48,7 @@ export function connectWriteThrough(tcp: Socket, options: ConnectionOptions): TL
   let isWriting = false;
   const complete = (): void => {
     // A large write goes on with its next records when these are complete.
-    while (isWriting && tcp.writableLength === 0 && tcp.writable) {
+    while (isWriting && tcp.writableLength === 0 && !tcp.destroyed) {
       isWriting = false;
       adapter.finishWrite!(adapter._handle, 0);
     }
