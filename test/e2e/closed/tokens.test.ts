@@ -103,7 +103,7 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     }
   });
 
-  test('the commands of a revoked user end with the reason', async () => {
+  test('the commands and programs of a revoked user end with the reason', async () => {
     const guest = machineOn(all.ground, 'guest', laptop.through);
     await guest.succeed(withToken(joinCluster, await first.succeed('mete invite guest')));
     const command = guest.run('mete run --name guest -- sh -c', 'echo started; sleep 1000');
@@ -111,7 +111,16 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     const running = [command, guest.run('mete run pi --points 1000000000000')];
     await first.until('mete frameworks', /mete pi/);
 
+    const program = `import { connect } from '${join(PROGRAM, '../../index.js')}';
+      const cluster = await connect('${MASTER}', { role: 'guests', onLog: () => undefined });
+      console.log(await cluster.run(() => 1, null, { cpus: 1000 }).catch(({ message }) => message));
+      await cluster.close();`;
+    writeFileSync(join(guest.directory, 'waits.mjs'), program);
+    const waiting = guest.node(join(guest.directory, 'waits.mjs'));
+    await first.until('mete frameworks', /guests/);
+
     await first.succeed('mete revoke guest');
+    assert.match(await waiting, /is revoked \(CN=guest\)/);
     for (const { code, stderr } of await Promise.all(running)) {
       assert.deepEqual([code, /is revoked \(CN=guest\)/.test(stderr.trim().split('\n').at(-1)!)], [64, true], stderr);
     }

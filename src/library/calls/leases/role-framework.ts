@@ -106,6 +106,7 @@ export class RoleFramework {
       const ended = async ({ error: reason }: { readonly error: string | null }): Promise<void> => {
         if (reason === null || this.isStopped) throw closed();
         const error = rejectedError(role, { message: reason, facts }, 'role');
+        if (facts.isRevoked === true) throw error;
         if (!isReturning && !this.refusePriority(error)) throw error;
         const next = this.start();
         events.removed(reason);
