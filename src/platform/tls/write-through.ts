@@ -12,13 +12,10 @@ interface StreamAdapter {
   finishWrite?(handle: unknown, status: number): void;
 }
 
-/** Hides that `tcp` is a socket, whose writes Node would complete in native code. */
+/** Hides that `tcp` is a socket, whose writes Node would complete in native code. It has no buffer for reads. */
 function streamOver(tcp: Socket): Duplex {
   const stream = new Duplex({
-    read: () => void tcp.resume(),
-    writev(chunks, done) {
-      tcp.write(Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer)), done);
-    },
+    write: (records: Buffer, _encoding, done) => void tcp.write(records, done),
     final: (done) => void tcp.end(done),
     destroy(error, done) {
       tcp.destroy();
@@ -26,10 +23,10 @@ function streamOver(tcp: Socket): Duplex {
     },
   });
 
-  tcp.on('data', (bytes: Buffer) => stream.push(bytes) || tcp.pause());
-  tcp.on('end', () => stream.push(null));
+  tcp.on('data', (records: Buffer) => stream.emit('data', records));
+  tcp.on('end', () => stream.emit('end'));
   tcp.on('error', (error) => stream.destroy(error));
-  return stream;
+  return Object.assign(stream, { read: () => null, pause: () => tcp.pause(), resume: () => tcp.resume() });
 }
 
 /** Starts TLS on `tcp`, which may still be connecting. A write waits only while the kernel has no room. */
@@ -54,6 +51,7 @@ export function connectWriteThrough(tcp: Socket, options: ConnectionOptions): TL
     }
   };
 
+  stream.cork = stream.uncork = () => undefined;
   stream.write = (records: Buffer): boolean => {
     isWriting = true;
     return tcp.write(records, complete);

@@ -44,6 +44,18 @@ const origin = new AsyncLocalStorage<Waiting>();
 let current: LeaseWorker | null = null;
 const OWNER: GuardOwner = { onFault: () => current?.interrupt() };
 
+/** It is a class because V8 is slow to create an object literal with a getter. */
+class CallContext implements RemoteContext {
+  constructor(
+    private readonly isCancelled: () => boolean,
+    readonly progress: RemoteContext['progress'],
+  ) {}
+
+  get cancelled(): boolean {
+    return this.isCancelled();
+  }
+}
+
 class LeaseWorker {
   private readonly totals: Totals = { calls: 0, failures: 0 };
   private readonly functions = new Map<number, RemoteFunction | Failure>();
@@ -158,16 +170,11 @@ class LeaseWorker {
     let sawCancel = false;
     let wrongReports = 0;
     const isCancelled = (): boolean => (sawCancel ||= this.isClosed || this.task.cancelled);
-    const context: RemoteContext = {
-      progress: (done) => {
-        if (this.running !== call) return;
-        if (typeof done === 'number') this.progressed(done);
-        else if (wrongReports++ === 0) this.send([Frame.PROGRESS, 0]);
-      },
-      get cancelled() {
-        return isCancelled();
-      },
-    };
+    const context = new CallContext(isCancelled, (done) => {
+      if (this.running !== call) return;
+      if (typeof done === 'number') this.progressed(done);
+      else if (wrongReports++ === 0) this.send([Frame.PROGRESS, 0]);
+    });
     this.running = call;
     this.nextProgressMs = 0;
     let outcome: Outcome;
