@@ -51,7 +51,10 @@ export const CHECKPOINTS = {
     generated: flag('Command executor: created by the agent for one command.'),
     sentTask: flag('A task was sent to it.'),
     deviceIds,
-    mounts: optional(list(text('Role, id, path and mode.'), 'With an image: the persistent volumes in its container.')),
+    mounts: since(
+      11,
+      optional(list(text('Role, id, path and mode.'), 'With an image: the persistent volumes in its container.')),
+    ),
   }),
   PROCESS: message('PROCESS', 'Process of an executor (forked.pid); stored apart from the other records.', {
     pid: integer('Process id.'),

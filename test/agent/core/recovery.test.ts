@@ -2,14 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAgent } from '../../../src/agent/core/create.js';
+import { mountRefusal } from '../../../src/agent/core/mounts.js';
 import { recoverAgent } from '../../../src/agent/core/recovered.js';
 import { type CheckpointRecord, encodeCheckpoint } from '../../../src/protocol/stored/checkpoint.js';
 import type { FrameworkInfo } from '../../../src/protocol/messages/framework.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
+import { parseResources } from '../../../src/resources/parse-text.js';
 import { Checkpointed, entries } from './checkpointed.js';
 import {
   AGENT,
   executorId,
+  executorInfo,
   FRAMEWORK,
   frameworkInfo,
   Harness,
@@ -93,6 +96,26 @@ test('after a crash, the agent kills the tasks of frameworks without checkpointi
   again.exit('e1', 9);
   again.reregister();
   assert.deepEqual(updates(again.take())[0]?.slice(0, 3), ['t1', 'TASK_LOST', 'REASON_AGENT_RESTARTED']);
+});
+
+test('a restarted agent knows which volumes an executor with an image has', () => {
+  const container = { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: 'db' } } } } as const;
+  const disk = { persistence: { id: 'v1' }, volume: { mode: 'RW', containerPath: 'data' } } as const;
+  const volume: Resource = {
+    name: 'disk',
+    type: 'SCALAR',
+    scalar: 1,
+    reservations: [{ type: 'STATIC', role: 'db' }],
+    disk,
+  };
+  const config = { resources: parseResources('cpus:1;mem:64;disk(db):1') };
+  const agent = Checkpointed.start(config);
+  agent.fromMaster({ type: 'CHECKPOINT_RESOURCES', resources: [volume] });
+
+  const first = task('t1', { executor: executorInfo('e1', { container }), resources: [volume] });
+  agent.run(first, { frameworkInfo: CHECKPOINTING });
+  agent.event({ ...STARTED, at: agent.nowMs, containerId: agent.executor().containerId });
+  assert.equal(mountRefusal(agent.restart(config).executor(), [first]), null);
 });
 
 test('an agent that is stopped records how its tasks end, and its next run reports that', () => {
