@@ -354,8 +354,8 @@ export function rollBack(
     revision,
   } = job.stored;
   const reason = why ?? 'requested by a user';
-  const unstored = unstoredFilesOf(target.spec).join(', ');
-  const limit = unstored === '' ? '' : `; not restored, but downloaded at each start: ${unstored}`;
+  const unstored = unstoredFilesOf(target.spec).map(({ name }) => name);
+  const limit = unstored.length === 0 ? '' : `; not restored, but downloaded at each start: ${unstored.join(', ')}`;
   const message = `revision ${revision} was rolled back: ${reason}${limit}`;
   if (why !== null) notify(state, job, 'rolled-back', message);
   const spec = restoredSpec(job, target);

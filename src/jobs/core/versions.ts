@@ -51,9 +51,9 @@ export function previousOf(job: Job): StoredVersion | undefined {
   return isService(spec) ? fallbackOf(job) : job.versions.find((one) => isCompatible(spec, one.spec));
 }
 
-/** The names of the files that agents download at each start. A version does not determine their contents. */
-export function unstoredFilesOf({ files = [] }: JobSpec): string[] {
-  return files.filter(({ url = '', digest }) => digest === undefined && /^https?:/.test(url)).map(({ name }) => name);
+/** The files that agents download at each start. A version does not determine their contents. */
+export function unstoredFilesOf({ files = [] }: JobSpec): NonNullable<JobSpec['files']> {
+  return files.filter(({ url = '', digest }) => digest === undefined && /^https?:/.test(url));
 }
 
 /** The description after a rollback, which keeps the count. */

@@ -312,7 +312,7 @@ test('the list of jobs has a search and pages; services come first', async (t) =
   assert.equal(await listed('search=sweep&offset=1'), 'sweep-b,sweep-c of 3');
 });
 
-test('a rollback refuses a version whose URL was not stored', async (t) => {
+test('a rollback refuses a URL that was not stored, if the current version has it too', async (t) => {
   const { ask } = await serving(t);
   const files = [{ name: 'app.sh', url: 'https://files.invalid/latest.sh' }];
   for (const spec of [SPEC, { ...SPEC, files }, { ...SPEC, command: 'y', files }]) {
@@ -321,6 +321,7 @@ test('a rollback refuses a version whose URL was not stored', async (t) => {
 
   const { status, text } = await ask('/jobs/web/rollback?revision=2', {});
   assert.equal(status, 400);
-  assert.match(text, /app\.sh is not in the store, and its URL may have another content/);
+  assert.match(text, /app\.sh is not in the store, and its URL has the content of the current version/);
   assert.equal((await ask('/jobs/web/rollback?revision=1', {})).status, 200);
+  assert.equal((await ask('/jobs/web/rollback?revision=2', {})).status, 200);
 });

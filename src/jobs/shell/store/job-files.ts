@@ -53,9 +53,11 @@ export async function confirmRollback(
   const target = revision === undefined ? previousOf(job) : job.versions.find((one) => one.revision === revision);
   if (target === undefined) return;
 
-  const [unstored] = unstoredFilesOf(target.spec);
-  if (unstored !== undefined) {
-    const reason = `its file ${unstored} is not in the store, and its URL may have another content by now`;
+  // A URL that only the former version names, such as that of app-1.2.tgz, is what the user asks for.
+  const { files = [] } = job.stored.spec;
+  const reused = unstoredFilesOf(target.spec).find(({ url }) => files.some((file) => file.url === url));
+  if (reused !== undefined) {
+    const reason = `its file ${reused.name} is not in the store, and its URL has the content of the current version`;
     throw invalid('revision', target.revision, reason, 'check the URL, and apply that version again');
   }
   if (store === null) return;

@@ -147,7 +147,7 @@ async function pinned(item: JobFile, current: JobSpec | null, options: SendOptio
     if (current?.files?.some((file) => file.url === url && file.digest !== undefined) === true) {
       throw invalid('url', url, `it cannot be downloaded: ${bytes.reason}`, 'check it, and apply the file again');
     }
-    const effect = 'agents fetch it at each start, and mete rollback refuses this version';
+    const effect = 'agents fetch it at each start, and a rollback does not restore it';
     options.warn(printableCell(`${hidePassword(url)} cannot be stored (${bytes.reason}): ${effect}`));
     return item;
   });
