@@ -52,8 +52,9 @@ function volumesOn(agent: AgentJson): { readonly lot: Lot; readonly shown: Shown
   });
 }
 
-export function isVolumeInUse(agent: AgentJson, id: string): boolean {
-  return volumesOn(agent).some(({ shown }) => shown.id === id && shown.used === true);
+/** Null if the agent does not have the volume. */
+export function isVolumeInUse(agent: AgentJson, id: string): boolean | null {
+  return volumesOn(agent).find(({ shown }) => shown.id === id)?.shown.used ?? null;
 }
 
 function shownVolumes(agent: AgentJson): ShownVolume[] {

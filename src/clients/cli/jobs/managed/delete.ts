@@ -1,8 +1,7 @@
 /** `mete delete`. It checks all jobs and volumes before it removes any, and destroys only the volumes that it has listed. */
-import { invalid, MeteError } from '../../../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../../../base/errors.js';
 import type { VolumeView } from '../../../../protocol/job-responses.js';
-import { hasEnded } from '../../../columns/jobs.js';
-import { type ChangeFlags, reportChanges } from '../../changes.js';
+import { type ChangeFlags, type ReportChange, reportChanges } from '../../changes.js';
 import { clientOf } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { readKnownAgents } from '../../lookup/list-objects.js';
@@ -21,12 +20,37 @@ export interface DeleteFlags extends ChangeFlags {
 
 const KEEP = '--keep-volumes leaves them on the agents';
 
-/** Destroys a volume with the permissions of the user, and releases its disk. */
-async function destroyVolume(request: MasterClient, volume: VolumeView): Promise<void> {
-  const agent = { agent_id: { value: volume.agent_id } };
-  await operatorCall(request, 'DESTROY_VOLUMES', { ...agent, volumes: [volume.resource] });
+interface DoomedVolume extends VolumeView {
+  readonly job: string;
+  readonly host: string;
+}
+
+/** One call for each agent, which destroys all of its volumes or none. The calls leave together. */
+async function destroyVolumes(
+  request: MasterClient,
+  doomed: readonly DoomedVolume[],
+  report: ReportChange,
+): Promise<void> {
+  const calls = [...Map.groupBy(doomed, (volume) => volume.agent_id)].map(async ([value, own]) => {
+    await operatorCall(request, 'DESTROY_VOLUMES', { agent_id: { value }, volumes: own.map((one) => one.resource) });
+    for (const { job, index, id } of own) {
+      report(`deleted the volume of ${job}.${index}`, { action: 'delete', kind: 'volume', id });
+    }
+  });
+  await Promise.allSettled(calls);
+  await Promise.all(calls);
+}
+
+/** Another job of the role may have taken the disk meanwhile, which must not interrupt the deletion. */
+async function releaseDisk(request: MasterClient, volume: DoomedVolume, { err }: CommandContext): Promise<void> {
   const { disk: _volume, ...disk } = volume.resource;
-  if (volume.reserved) await operatorCall(request, 'UNRESERVE_RESOURCES', { ...agent, resources: [disk] });
+  try {
+    await operatorCall(request, 'UNRESERVE_RESOURCES', { agent_id: { value: volume.agent_id }, resources: [disk] });
+  } catch (error) {
+    err(
+      printableCell(`mete: warning: the disk of ${volume.id} stays reserved on ${volume.host}: ${errorMessage(error)}`),
+    );
+  }
 }
 
 function checkJob(job: JobView, flags: DeleteFlags): void {
@@ -45,15 +69,22 @@ function checkJob(job: JobView, flags: DeleteFlags): void {
   }
 }
 
-/** Throws unless all volumes can be destroyed. Returns a line for each. `areStopped`: the jobs have no tasks any more. */
-async function checkVolumes(request: MasterClient, jobs: readonly JobView[], areStopped: boolean): Promise<string[]> {
-  const volumes = jobs.flatMap((job) => job.volumes ?? []);
+/** Returns the volumes that are left to destroy, or throws if one cannot be. `areStopped`: the jobs have no tasks. */
+async function checkVolumes(
+  request: MasterClient,
+  jobs: readonly JobView[],
+  areStopped: boolean,
+): Promise<DoomedVolume[]> {
+  const volumes = jobs.flatMap(({ name, volumes = [] }) => volumes.map((volume) => ({ ...volume, job: name })));
   const agents = volumes.length === 0 ? [] : await readKnownAgents(request);
-  return volumes.map(({ id, agent_id: agentId }) => {
+  return volumes.flatMap((volume) => {
+    const { id, agent_id: agentId } = volume;
     const agent = agents.find((one) => one.id === agentId);
     const isAway = agent === undefined || agent.absence !== undefined || agent.connected === false;
     const host = agent?.hostname ?? agentId;
-    if (!isAway && !(areStopped && isVolumeInUse(agent, id))) return `${id} on ${host}`;
+    const isUsed = !isAway && areStopped && isVolumeInUse(agent, id);
+    if (isUsed === null) return [];
+    if (!isAway && !isUsed) return [{ ...volume, host }];
 
     const reason = `${isAway ? `its agent ${host} is away` : 'another task uses it'}, so nothing was deleted`;
     throw new MeteError('NOT_AVAILABLE', { field: 'volume', value: id, reason, hint: `try again later; ${KEEP}` });
@@ -91,22 +122,22 @@ export async function deleteJobs(names: readonly string[], flags: DeleteFlags, c
 
   const jobs = followersFirst([...found.values()]);
   const doomed = destroys ? jobs : [];
-  for (const line of await checkVolumes(request, doomed, false))
-    context.err(`mete: this destroys ${printableCell(line)}`);
+  for (const { id, host } of await checkVolumes(request, doomed, false))
+    context.err(printableCell(`mete: this destroys ${id} on ${host}`));
 
-  for (const job of jobs) {
-    if (!hasEnded(job)) await changeJob(request, job.name, 'stop');
-    await untilStopped(job.name, flags, context);
+  for (const { name } of jobs) {
+    // For a job that has ended, this only checks that the user may change it.
+    await changeJob(request, name, 'stop?active');
+    await untilStopped(name, flags, context);
   }
   for (const job of doomed) await checkUnchanged(request, job);
-  await checkVolumes(request, doomed, true);
+  const volumes = await checkVolumes(request, doomed, true);
 
   await reportChanges(flags, context, async (report) => {
-    for (const { name, volumes = [] } of jobs) {
-      for (const volume of destroys ? volumes : []) {
-        await destroyVolume(request, volume);
-        report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
-      }
+    await destroyVolumes(request, volumes, report);
+    for (const volume of volumes) if (volume.reserved) await releaseDisk(request, volume, context);
+
+    for (const { name } of jobs) {
       await changeJob(request, name, destroys || keeps ? 'delete?volumes=forget' : 'delete');
       report(`deleted job ${name}`, { action: 'delete', kind: 'job', id: name });
     }
