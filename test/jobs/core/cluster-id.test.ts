@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { conflictsIn } from '../../../src/master/core/agents/claimants.js';
 import { encodeCheckpoint } from '../../../src/protocol/stored/checkpoint.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
+import { volumeIdsIn } from '../../../src/resources/task-resources.js';
 import { Machines, SETTLE_MS } from './machines.js';
 
 const OTHER = 'other-cluster';
@@ -22,9 +23,9 @@ function addStranger(on: Machines, hasVolume: boolean): void {
   on.records('stranger').set('cluster', encodeCheckpoint({ type: 'CLUSTER', clusterId: OTHER }));
 }
 
-function loseRegistry({ cluster: { masters } }: Machines): void {
+function loseRegistry({ cluster: { masters } }: Machines, clusterId: string | null = null): void {
   masters.crash('master');
-  masters.disk.write(masters.disk.number, emptyRegistry());
+  masters.disk.write(masters.disk.number, { ...emptyRegistry(), clusterId });
   masters.start('master');
 }
 
@@ -66,6 +67,46 @@ for (const hasAgentId of [true, false]) {
     assert.deepEqual([phase, identity.clusterId, checkpointedResources.isEmpty], ['RUNNING', storedId(on), false]);
     assert.notEqual(storedId(on), OTHER);
   });
+}
+
+/** The machine a1 works for the master of another registry, where it gets a second volume. It then stays off. */
+function visit(on: Machines, clusterId: string): void {
+  const other = new Machines();
+  const move = (from: Machines, to: Machines): void => {
+    for (const one of [from, to]) one.powerOff('a1');
+    to.records('a1').clear();
+    for (const [key, record] of from.records('a1')) to.records('a1').set(key, record);
+  };
+
+  move(on, other);
+  loseRegistry(other, clusterId);
+  other.boot('a1');
+  if (other.agent('a1').phase !== 'RUNNING') resolve(other, 'a1');
+  other.create({ name: 'guest', role: 'db', volume: { path: 'data', size: '10MB' } });
+  other.advance(SETTLE_MS);
+  move(other, on);
+}
+
+const volumesOf = (on: Machines) => volumeIdsIn(on.agent('a1').checkpointedResources).map((id) => id.split('.')[0]);
+
+for (const awayMs of [0, 60_000]) {
+  for (const [host, options] of [
+    ['another cluster', {}],
+    ['another cluster, whose id the first one takes', { takesClusterId: true }],
+    ['a restored copy of its cluster', null],
+  ] as const) {
+    test(`an agent keeps all volumes when it returns after ${awayMs} ms from ${host}`, () => {
+      const on = new Machines().withDatabase();
+      visit(on, options === null ? storedId(on)! : OTHER);
+      on.advance(awayMs);
+
+      on.boot('a1', 1000);
+      if (options !== null) resolve(on, on.cluster.master.state.claimants.values().next().value!.ip, options);
+      on.advance(4 * SETTLE_MS);
+      assert.deepEqual(volumesOf(on).sort(), ['guest', 'web']);
+      on.expect(['a1']);
+    });
+  }
 }
 
 test('an idle agent of another cluster joins, and takes the id of this one', () => {

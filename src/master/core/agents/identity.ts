@@ -52,6 +52,20 @@ function isAtLastAddress(state: MasterState, id: AgentId, link: LinkRecord, call
   return info !== undefined && addressOf(info) === addressOf(call.agentInfo) && isSameIp;
 }
 
+/**
+ * Whether another master has accepted the directory since this one has. A directory adds a token only after a master has
+ * accepted the previous one. So if the record has token 5 and the directory has token 7, a master accepted token 6.
+ */
+function isRecordOutdated(state: MasterState, id: AgentId, { lineage }: Registration): boolean {
+  const token = state.identities.get(id)?.token;
+  return lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1;
+}
+
+function hasRecordedVolumes(state: MasterState, id: AgentId, call: Registration): boolean {
+  const [own, recorded] = [volumeIdsOf(call), volumesOn(state, id)];
+  return own.size === recorded.length && recorded.every((volume) => own.has(volume.id));
+}
+
 /** False if there is evidence that the machine has a copy of the agent's work directory, and not the original. */
 function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
   const { lineage, agentInfo } = call;
@@ -62,9 +76,8 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
 
   // Skip the comparison of volumes below if the master's record is outdated, as after a restore from a backup: the
-  // agent may have deleted volumes since. A directory adds a token only after a master has accepted the previous one.
-  // So if the record has token 5 and the directory has token 7, a master accepted token 6, and the record is outdated.
-  if (lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1) return true;
+  // agent may have deleted volumes since.
+  if (isRecordOutdated(state, id, call)) return true;
 
   // Matching identity tokens are not enough: a clone of the work directory has the same tokens, but lacks any volume
   // that was created after the cloning. So also compare the volumes.
@@ -147,6 +160,16 @@ export function checkIdentity(
   const isUndecided = claimantsOf(state.claimants, id, 'chosen').length === 0;
   const isPlausible = otherCluster === undefined && isUndecided && mayBeOriginal(state, id, link, call);
   const isSameProcess = agent?.resourceVersion === call.resourceVersion && agent?.ip === ip;
+  if (
+    isPlausible &&
+    agent?.link === null &&
+    isRecordOutdated(state, id, call) &&
+    !hasRecordedVolumes(state, id, call)
+  ) {
+    // The agent would get the volumes of the record, and delete its others. Its next attempt finds no record.
+    removeAgent(state, agent, 'its volumes have changed under another master', null, effects);
+    return false;
+  }
   if (isPlausible && (agent?.link == null || isSameProcess)) return true;
 
   const { hostname, port = 0 } = call.agentInfo;
