@@ -41,7 +41,7 @@ export interface HistoryTaskJson extends UsedJson {
   /** How its command has ended. Both are null if it is not known. */
   readonly exit_code?: number | null;
   readonly signal?: number | null;
-  /** When it was launched; for jobs by the clock of the master, unlike `start`. */
+  /** The same as `start`, under the name that lists of tasks have for it. */
   readonly launched?: number;
 }
 

@@ -52,6 +52,9 @@ export interface JobSummary {
   /** Seconds since 1970. */
   readonly created: number;
   readonly changed: number;
+  /** The tasks since `created` and `changed` have at least these sequence numbers in their ids. Absent until 0.7.0. */
+  readonly created_sequence?: number;
+  readonly changed_sequence?: number;
   /** Null while it is active. */
   readonly ended?: number | null;
   /** What a user should know: why it does not run, or what happened to it. */
@@ -200,8 +203,6 @@ export interface JobView extends JobSummary {
   readonly framework_id: string | null;
   /** After a takeover: the frameworks of its former principals, which have the tasks that started before. */
   readonly former_framework_ids?: readonly string[];
-  /** After a restore: the launch of the oldest running task that it has taken back, if that is before `created`. */
-  readonly first_launch?: number;
   /** Names its request in the demand of that framework, for `/why`. */
   readonly request_id: string;
   readonly spec: JobSpec;

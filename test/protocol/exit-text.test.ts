@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reportOf } from '../../src/agent/executor/command-task.js';
-import { launchMsIn } from '../../src/protocol/launch-time.js';
 import { exitIn, withEndFields, withEndsInCall } from '../../src/protocol/messages/exit-text.js';
 import type { ExecutorCall } from '../../src/protocol/messages/messages.js';
 import type { TaskStatus } from '../../src/protocol/messages/task.js';
+import { sequenceIn } from '../../src/protocol/task-sequence.js';
 
 test('reads exit codes and signals from the sentences of releases and of Mesos', () => {
   const cases = [
@@ -24,11 +24,11 @@ test('reads exit codes and signals from the sentences of releases and of Mesos',
   for (const [message, exit] of cases) assert.deepEqual(exitIn(message), exit, message);
 });
 
-test('reads the time of a launch from the id of a task', () => {
-  const launchMs = 1_790_000_000_000;
-  assert.equal(launchMsIn(`web.3.${launchMs.toString(36)}`), launchMs);
-  assert.equal(launchMsIn(`array.7@5.${launchMs.toString(36)}`), launchMs);
-  assert.equal(launchMsIn('web.3.'), 0);
+test('reads the sequence number of a launch from the id of a task', () => {
+  const sequence = 1_790_000_000_000;
+  assert.equal(sequenceIn(`web.3.${sequence.toString(36)}`), sequence);
+  assert.equal(sequenceIn(`array.7@5.${sequence.toString(36)}`), sequence);
+  assert.equal(sequenceIn('web.3.'), 0);
 });
 
 function statusOf(fields: Partial<TaskStatus>): TaskStatus {

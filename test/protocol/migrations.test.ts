@@ -3,11 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MasterInfo } from '../../src/protocol/messages/framework.js';
 import type { CheckpointRecord } from '../../src/protocol/stored/checkpoint.js';
+import { runIn } from '../../src/protocol/stored/job-runs.js';
+import { noJobs } from '../../src/protocol/stored/jobs.js';
 import { migrateRecord } from '../../src/protocol/stored/migrations/checkpoint.js';
+import { migrateFacts } from '../../src/protocol/stored/migrations/job-archive.js';
 import { migrateJobs } from '../../src/protocol/stored/migrations/jobs.js';
 import { migrateEvent } from '../../src/protocol/stored/migrations/journal.js';
 import { migrateBackup } from '../../src/protocol/stored/migrations/registry.js';
-import { isFormerVolumeId } from '../../src/protocol/stored/migrations/stamps.js';
+import { migrateNote } from '../../src/protocol/stored/migrations/sequences.js';
+import { isFormerVolumeId, lastUnstampedOf } from '../../src/protocol/stored/migrations/stamps.js';
 import { type Digest, digestOf, plus, printDigest } from '../../src/protocol/stored/registry-digest.js';
 import { readRegistry, REGISTRY_FORM } from '../../src/protocol/stored/registry-form.js';
 import { restoreRegistry } from '../../src/protocol/stored/registry-snapshot.js';
@@ -103,9 +107,42 @@ test('a job gets the same id in each migration, keeps its volume, and is not hel
   };
 
   const { jobs, leaderships } = opened({ form: 9 }, values);
-  const added = { id: 'n4', formerLaunch: 2e12, outdatedVolumes: ['db.0.m9000000'] };
+  const added = {
+    id: 'n4',
+    createdSequence: 1e12,
+    changedSequence: 2e12,
+    runSequence: 1e12,
+    formerLaunch: 2e12,
+    outdatedVolumes: ['db.0.m9000000'],
+  };
   assert.deepEqual([jobs.get('db')!.job, [...leaderships]], [{ ...values['job/db'], ...added }, [['former', 9]]]);
   assert.deepEqual(opened({ form: 9 }, values).jobs, jobs);
+});
+
+test('a run has the same sequence number in the registry, in a label and in a note', () => {
+  const launchedMs = 1.5e12 + 7;
+  const instances = [{ index: 0, state: 'LAUNCHED', taskId: `nightly.0.${launchedMs.toString(36)}`, agentId: 'S1' }];
+  const job = jobOf('nightly', { schedule: '0 2 * * *' }, { runs: [{ state: 'RUNNING', startedMs: 1.5e12 + 0.5 }] });
+  const entry = opened({ form: 9 }, { 'job/nightly': job, 'instances/nightly/0': instances }).jobs.get('nightly')!;
+  assert.equal(entry.instances.get(0)!.launchedMs, launchedMs);
+
+  const run = { number: 4, revision: 2, beginMs: 1.5e12, outline: { name: 'nightly' } };
+  const label = runIn([{ key: 'mete.run', value: JSON.stringify(run) }])!;
+  const note = migrateNote({ run, changedMs: 2e12 + 0.5 });
+  assert.deepEqual(
+    [entry.job.runSequence, note],
+    [1.5e12, { run: label, changedMs: 2e12 + 0.5, changedSequence: 2e12 }],
+  );
+  assert.equal(label.sequence, 1.5e12);
+
+  const facts = { jobName: 'nightly', ended: 2e9 };
+  assert.deepEqual(migrateFacts(facts, ''), { ...facts, sequence: 2e12 });
+});
+
+test('tasks without a stamp can be later than a restore only if a former release has finished that', () => {
+  const restores = [{ atMs: 5 }, { atMs: 5, settled: true, generation: 5 }, { atMs: 5, settled: true }];
+  const limits = restores.map((restore) => lastUnstampedOf({ ...noJobs(), restore, lateAgents: { lastLaunchMs: 9 } }));
+  assert.deepEqual(limits, [Infinity, Infinity, 9]);
 });
 
 test("a former volume counts as a job's only if a launch has named it", () => {

@@ -6,7 +6,6 @@ import { AGENT_POLL_MS, watchAgents } from '../../../src/jobs/core/agent-watch.j
 import type { ControllerEffect, ControllerEvent, JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
 import { createController } from '../../../src/jobs/core/create.js';
 import { addNote } from '../../../src/jobs/core/restore/evidence.js';
-import type { JobNote } from '../../../src/jobs/core/restore/notes.js';
 import { watchVolumes } from '../../../src/jobs/core/volumes/named-volumes.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
@@ -17,6 +16,7 @@ import { nameSalt } from '../../../src/base/mix32.js';
 import type { MasterState } from '../../../src/master/core/state.js';
 import type { StoredNotification, StoredRestore } from '../../../src/protocol/stored/jobs.js';
 import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
+import type { JobNote } from '../../../src/protocol/stored/job-runs.js';
 import { timeZones } from '../../../src/platform/runner/time-zones.js';
 import { type ClusterOptions, processOptions } from '../../../src/sim/cluster/cluster-options.js';
 import { Cluster } from '../../../src/sim/cluster/cluster.js';

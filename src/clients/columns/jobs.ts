@@ -4,7 +4,8 @@ import { hostPort } from '../../base/host-port.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { changeOf, changeText, notifyText } from '../../protocol/job-changes.js';
 import type { DrainedTask, InstanceView, JobSummary, JobView, VersionView } from '../../protocol/job-responses.js';
-import { launchMsIn } from '../../protocol/launch-time.js';
+import { formerSequence } from '../../protocol/stored/migrations/sequences.js';
+import { sequenceIn } from '../../protocol/task-sequence.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
@@ -61,22 +62,15 @@ export function frameworkOfInstance(job: JobView, instance: InstanceView): strin
   return instance.framework_id ?? job.framework_id;
 }
 
-/** In seconds. Earlier tasks with the name of a job are those of a former job. */
-export function tasksSince(job: Pick<JobView, 'created' | 'first_launch'>): number {
-  return job.first_launch ?? job.created;
+/** The lowest sequence number of the tasks since a job was created or changed. Earlier ones are of a former job. */
+export function tasksSince(job: JobSummary, event: 'created' | 'changed' = 'created'): number {
+  return job[`${event}_sequence`] ?? formerSequence(job[event] * 1000);
 }
 
-function launchTimeOf({ launched, id }: TaskJson): number {
-  return launched ?? launchMsIn(id) / 1000;
-}
-
-/** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
+/** Of some tasks, those that a job has launched since a sequence number; each once, the oldest first. */
 export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = tasksSince(job)): TaskJson[] {
-  const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}`);
-  // `first_launch` comes from an id. A restored master has other times only from agents, whose clocks may be behind.
-  const timeOf = (task: TaskJson): number => (since < job.created ? launchMsIn(task.id) / 1000 : launchTimeOf(task));
-  const recent = own.filter((task) => timeOf(task) >= Math.floor(since * 1000) / 1000);
-  return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchTimeOf(a) - launchTimeOf(b));
+  const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}` && sequenceIn(task.id) >= since);
+  return [...new Map(own.map((task) => [task.id, task])).values()].sort((a, b) => sequenceIn(a.id) - sequenceIn(b.id));
 }
 
 /** Of tasks with the oldest first, the latest of each index; by index. */

@@ -98,8 +98,7 @@ export function taskOfInstance(job: JobView, instance: InstanceView): TaskJson[]
   if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
   const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK_NAME, slave_id: agent_id };
   const end = { state: taskState, message, ...viewExit(exitInResponse(instance)) };
-  // The task of an instance is later than all others of its index.
-  return [taskOf({ ...known, ...end, of_job: true, launched: Infinity })];
+  return [taskOf({ ...known, ...end, of_job: true })];
 }
 
 /** The indices that a job should have, in ascending order. */
@@ -119,14 +118,14 @@ export async function instanceRuns(
 ): Promise<TaskJson[]> {
   const { request, isPrevious = false, maxIndices } = lookup;
   // The previous run may be that of an earlier job with this name.
-  const since = job === null || isPrevious ? 0 : tasksSince(job);
+  const [since, sinceTime] = job === null || isPrevious ? [0, 0] : [tasksSince(job), job.created];
   const indices = only?.length ?? Math.min(maxIndices, job?.count || Infinity);
   const lastIndex = parseIndices(job?.spec.indices ?? '')?.[indices - 1] ?? indices - 1;
   const select = (tasks: readonly TaskJson[]): TaskJson[] => {
     const own = tasks.filter(
       (task) => task.of_job === true && (only?.includes(indexOf(task)) ?? indexOf(task) <= lastIndex),
     );
-    const all = instanceTasks({ name, created: since } as JobView, own);
+    const all = instanceTasks({ name } as JobView, own, since);
     const latest = new Set(latestTasks(all));
     return latestTasks(isPrevious ? all.filter((task) => !latest.has(task)) : all);
   };
@@ -137,7 +136,7 @@ export async function instanceRuns(
   // A few instances cost the master less than the history of a large array, which they make needless.
   const few = job === null || only === undefined ? null : await storedTasks(job);
   const areEnough = (tasks: readonly TaskJson[]): boolean => select([...(few ?? []), ...tasks]).length >= indices;
-  const past = (await pastTasks(lookup, { job: name, since: String(since) }, 2 * indices, areEnough)).reverse();
+  const past = (await pastTasks(lookup, { job: name, since: String(sinceTime) }, 2 * indices, areEnough)).reverse();
   // Of equal tasks the last one counts, and the master's memory knows the most.
   const found = select([...(few ?? []), ...past, ...live]);
   if (job === null || job.count === 0 || few !== null) return found;

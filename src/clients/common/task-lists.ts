@@ -32,7 +32,7 @@ export async function listTasks(request: ReadMaster, filter: Filter): Promise<Ta
   return tasks;
 }
 
-/** The tasks of a job that the master knows and has launched since a time in seconds; the oldest first. */
+/** The tasks of a job that the master knows and has launched since a sequence number; the oldest first. */
 export async function tasksOfJob(request: ReadMaster, job: JobView, since = tasksSince(job)): Promise<TaskJson[]> {
   const lists = frameworksOfJob(job).map((id) => listTasks(request, { search: `${job.name}.`, framework_id: id }));
   return instanceTasks(job, (await Promise.all(lists)).flat(), since);

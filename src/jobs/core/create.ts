@@ -2,11 +2,11 @@
 import type { TimeZones } from '../../base/cron.js';
 import { defined } from '../../base/defined.js';
 import { JOBS_FRAMEWORK_NAME, labelsOfUsers } from '../../protocol/job-identity.js';
-import { launchMsIn } from '../../protocol/launch-time.js';
 import { restartDelayMs } from '../../protocol/messages/restart-label.js';
 import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
+import { sequenceIn } from '../../protocol/task-sequence.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import { checkSoon } from './after.js';
@@ -24,6 +24,7 @@ import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverTrailers } from './ranges.js';
+import { passSequence } from './sequence.js';
 import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
 import { recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
@@ -83,7 +84,7 @@ export function createController(options: ControllerOptions): ControllerState {
     seed,
     // The seed has only 32 bits.
     leadership: seed.toString(36) + Math.floor(nowMs).toString(36),
-    unstoredLaunch: 0,
+    unstoredSequence: 0,
     volumes: options.volumes ?? NO_VOLUMES,
     master,
     timeZones,
@@ -103,6 +104,7 @@ export function createController(options: ControllerOptions): ControllerState {
     byNumber: new Map(),
     numbering: options.numbering ?? {
       last: registry.lastNumber,
+      sequence: 0,
       leaderships: new Map(registry.leaderships),
       isNameTaken: (name) => state.jobs.has(name),
       isNumberTaken: (number) => state.byNumber.has(number),
@@ -134,7 +136,6 @@ export function createController(options: ControllerOptions): ControllerState {
     touched: new Set(),
     ending: new Set(),
     changedServices: new Set(),
-    lastNumber: options.findings?.lastLaunchMs ?? 0,
     amended: new Set(),
     isFlushDue: false,
     changedJobs: new Set(),
@@ -147,6 +148,7 @@ export function createController(options: ControllerOptions): ControllerState {
     nextWrite: 1,
     recording: new Set(),
   };
+  passSequence(state, Math.max(Math.floor(nowMs), ...state.numbering.leaderships.values()));
   for (const entry of entries) recoverJob(state, entry);
   state.driver = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
@@ -172,7 +174,9 @@ export function adoptFramework(state: ControllerState): void {
 export function recoverJob(state: ControllerState, entry: JobEntry): void {
   const stored = entry.job;
   const { spec, stopped, onTrial } = stored;
-  // The clock of a former leader may have been ahead, and tasks that are older than their job count as another job's.
+  // No leadership accounts for the numbers of a migrated job.
+  passSequence(state, Math.max(stored.changedSequence ?? 0, stored.runSequence ?? 0));
+  // The clock of a former leader may have been ahead.
   const createdMs = Math.min(stored.createdMs, state.nowMs);
   const job = addJob(state, { ...stored, createdMs, changedMs: Math.min(stored.changedMs, state.nowMs) });
   job.storedVersions = [...entry.versions.values()].sort((a, b) => b.revision - a.revision);
@@ -211,6 +215,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const { index, revision = job.stored.revision, taskId, agentId } = stored;
   const { failures: backoffs = 0, totalFailures: failures = backoffs, retries = 0 } = stored;
   const { message = '', ended = null, signal, failedWith } = stored;
+  passSequence(state, sequenceIn(taskId ?? ended?.taskId ?? ''));
   const exitCode = stored.exitCode ?? (stored.state === 'SUCCEEDED' ? 0 : undefined);
   // A clock that was ahead may have dated the retry.
   const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + restartDelayMs(backoffs));
@@ -221,7 +226,15 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
   const instance = addInstance(state, job, index, phaseOf(stored, isNeeded));
   if (instance.phase === 'ready' && retryMs > state.nowMs) setDelayed(state, instance, retryMs);
-  Object.assign(instance, { revision, backoffs, failures, retries, ended, isStored: true });
+  Object.assign(instance, {
+    revision,
+    generation: stored.generation,
+    backoffs,
+    failures,
+    retries,
+    ended,
+    isStored: true,
+  });
   describeEnd(instance, message, defined({ exitCode, signal }), failedWith);
   job.endedMs = Math.max(job.endedMs, ended?.endedMs ?? 0);
   instance.isCancelled = stored.cancelled === true;
@@ -232,10 +245,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
 
-  const launchMs = launchMsIn(taskId);
-  state.lastNumber = Math.max(state.lastNumber, launchMs);
-
-  const task = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));
+  const task = newTask(state, taskId, agentId, Math.min(stored.launchedMs ?? Infinity, state.nowMs));
   task.isUnconfirmed = true;
   task.isSurplus = isSurplus;
   task.address = stored.address ?? null;

@@ -14,7 +14,7 @@ import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { mayKeepPlaces, placesOf } from './places.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
-import { withholdsVolumes } from './restore/first-volumes.js';
+import { withholdsVolumes } from './volumes/first-volumes.js';
 import { type ControllerState, type Instance, isStartable, type Job, lastRunOf, roleOf } from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
 import { agentOfRequest } from '../../base/request-id.js';

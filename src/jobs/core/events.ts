@@ -11,9 +11,9 @@ import type { JobChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
+import type { JobNote } from '../../protocol/stored/job-runs.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
 import type { AgentList } from './agent-watch.js';
-import type { JobNote } from './restore/notes.js';
 import type { Job, RemovedJob } from './state.js';
 
 /** In `CREATE`: the job is named after its number. */

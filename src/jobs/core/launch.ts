@@ -17,9 +17,10 @@ import { isStranded } from './lost-agents.js';
 import type { Launch } from './placement.js';
 import { hasHealth, isBound, isService } from './policies.js';
 import { withRange } from './ranges.js';
-import { withholdsVolumes } from './restore/first-volumes.js';
+import { withholdsVolumes } from './volumes/first-volumes.js';
 import { addMark } from './restore/take-notes.js';
 import { addStamp } from './restore/task-stamp.js';
+import { nextSequence } from './sequence.js';
 import {
   type ControllerState,
   type Instance,
@@ -192,10 +193,7 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
   return tasks;
 }
 
-/**
- * Gives an instance its next task. The id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so
- * an id is never reused.
- */
+/** Gives an instance its next task. */
 function beginLaunch(
   state: ControllerState,
   instance: Instance,
@@ -204,14 +202,12 @@ function beginLaunch(
 ): asserts instance is LaunchedInstance {
   const { job, index } = instance;
   const { spec, revision } = job.stored;
-  state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
-  state.unstoredLaunch = state.lastNumber;
-  state.numbering.leaderships.set(state.leadership, state.lastNumber);
   noteAbandonedTask(state, instance);
-  const task = newTask(state, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
+  const task = newTask(state, `${spec.name}.${index}.${nextSequence(state).toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
   job.vacancies?.delete(offer.agentId);
   instance.revision = revision;
+  instance.generation = state.findings?.generation;
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(share.resources.scalarQuantities());
   task.isChecked = spec.health !== undefined;
   if (hasHealth(spec)) {

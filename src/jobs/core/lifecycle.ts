@@ -21,6 +21,7 @@ import { newPlacement } from './placement.js';
 import { beginMsOf, isLost, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
+import { nextRun, nextSequence } from './sequence.js';
 import { amend, type ControllerState, isOver, type Job, setHeld, timeOfDayMs } from './state.js';
 import { matchCount, startUpdate } from './update.js';
 import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';
@@ -67,7 +68,7 @@ export function createJob(state: ControllerState, spec: JobSpec, effects: Contro
 
 /** Runs a job without running tasks again, perhaps with a new description. */
 export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, effects: ControllerEffects): Job {
-  const { spec: before, stopped, wasHealthy, scaled, createdMs } = former.stored;
+  const { spec: before, stopped, wasHealthy, scaled, createdMs, createdSequence } = former.stored;
   const isChanged = changedFields(before, spec).length > 0;
   if (isChanged) nextVersion(state, former, spec);
   // A follower of a schedule that is resumed waits for the next run.
@@ -76,7 +77,7 @@ export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, 
   job.versions = former.versions;
   amend(state, job, { scaled, deployedBy: former.stored.deployedBy, wasHealthy: isChanged ? undefined : wasHealthy });
   const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
-  if (isResumed) amend(state, job, { createdMs });
+  if (isResumed) amend(state, job, { createdMs, createdSequence });
   if (job.stored.wasHealthy !== true && fallbackOf(job) !== undefined) amend(state, job, { onTrial: true });
   begin(state, job, 'run', effects);
   return job;
@@ -115,7 +116,15 @@ function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { nu
   const job = addJob(state, { spec, ...owner, revision: revision + 1, version: version + 1, ...times });
   const first = number ?? takeNumbers(state, numbersOf(spec));
   const kept = number !== undefined || isTakenBack ? former?.stored : undefined;
+  const begun = nextRun(state);
+  // A schedule keeps its runs, and begins the next one when that is due.
+  const keepsRun = spec.schedule !== undefined && former?.stored.spec.schedule !== undefined;
+  const { runSequence, runGeneration } = keepsRun ? former.stored : begun;
   amend(state, job, {
+    createdSequence: begun.runSequence,
+    changedSequence: begun.runSequence,
+    runSequence,
+    runGeneration,
     id: kept?.id ?? newJobId(state, first),
     formerLaunch: kept?.formerLaunch,
     number: first,
@@ -145,7 +154,7 @@ export function startIfDue(state: ControllerState, job: Job, effects: Controller
   const { pending, stopped } = job.stored;
   if (pending !== undefined && stopped !== true && obstacleFor(state, job) === null) {
     nextVersion(state, job, pending);
-    job.stored = { ...job.stored, changedMs: state.nowMs };
+    job.stored = { ...job.stored, changedMs: state.nowMs, changedSequence: nextSequence(state) };
   }
   matchCount(state, job);
   const isNew = pending !== job.stored.pending || (job.stored.onTrial === true && !state.updating.has(job));
@@ -166,8 +175,9 @@ export function stopJob(state: ControllerState, job: Job): void {
 
 /** A job that is removed while it waits counts as stopped. */
 function archive(state: ControllerState, job: Job, isDeleted = false): void {
-  // The new field comes first. After the spread, it would give each copy a hidden class of its own in Node 20.
-  const copy = { isDeleted, ...job, instances: new Map(job.instances), counts: { ...job.counts } };
+  const removedSequence = nextSequence(state);
+  // The new fields come first. After the spread, they would give each copy a hidden class of its own in Node 20.
+  const copy = { isDeleted, removedSequence, ...job, instances: new Map(job.instances), counts: { ...job.counts } };
   if (!isOver(job)) {
     copy.stored = { ...job.stored, stopped: true, changedMs: state.nowMs };
     copy.isHeld = false;

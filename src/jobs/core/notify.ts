@@ -5,6 +5,7 @@
 import { backoffMs } from '../../base/backoff.js';
 import type { JobNotification } from '../../protocol/job-responses.js';
 import type { ControllerEffects, WebhookPosted } from './events.js';
+import { nextSequence } from './sequence.js';
 import { amend, type ControllerState, type Job, wantedCount } from './state.js';
 import { timerOf } from './timers.js';
 
@@ -22,8 +23,7 @@ export function notify(state: ControllerState, job: Job, event: JobNotification[
   const { spec, notifications = [] } = job.stored;
   const { name, notify: webhook } = spec;
   if (webhook === undefined || (webhook.on === 'failure' && (event === 'succeeded' || event === 'stopped'))) return;
-  state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
-  const id = `${name}.${state.lastNumber.toString(36)}`;
+  const id = `${name}.${nextSequence(state).toString(36)}`;
   // The instances are those of the run before.
   const isOmitted = event === 'missed' || event === 'skipped';
   const { succeeded, failed } = isOmitted ? { succeeded: 0, failed: 0 } : job.counts;

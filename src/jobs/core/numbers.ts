@@ -5,7 +5,9 @@
 
 export interface Numbering {
   last: number;
-  /** The last launch of each leadership, as the registry has it or is about to. */
+  /** The highest sequence number so far (sequence.ts). */
+  sequence: number;
+  /** The last sequence number of each leadership, as the registry has it or is about to. */
   readonly leaderships: Map<string, number>;
   /** Whether any principal has a job of this name, or is about to. */
   readonly isNameTaken: (name: string) => boolean;

@@ -7,13 +7,12 @@ import { labelValue } from '../../protocol/messages/preemption-labels.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { StoredJob } from '../../protocol/stored/jobs.js';
 import { isService } from './policies.js';
-import { runBeginMs } from './restore/job-run.js';
 import { amend, type ControllerState, type Instance, wantedCount } from './state.js';
 
 /** The digest of the present run's image; undefined while the tag decides. */
 export function pinnedDigestOf(stored: StoredJob): string | undefined {
   const { pinnedImage, revision } = stored;
-  return pinnedImage?.revision === revision && pinnedImage.beginMs === runBeginMs(stored)
+  return pinnedImage?.revision === revision && pinnedImage.runSequence === stored.runSequence
     ? pinnedImage.digest
     : undefined;
 }
@@ -24,5 +23,6 @@ export function pinImage(state: ControllerState, { job, revision }: Instance, { 
   if (revision !== stored.revision || pinnedDigestOf(stored) !== undefined) return;
 
   const digest = labelValue(labels, IMAGE_DIGEST_LABEL);
-  if (digest !== undefined) amend(state, job, { pinnedImage: { digest, revision, beginMs: runBeginMs(stored) } });
+  if (digest !== undefined)
+    amend(state, job, { pinnedImage: { digest, revision, runSequence: stored.runSequence ?? 0 } });
 }

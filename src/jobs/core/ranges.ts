@@ -92,6 +92,7 @@ export function withRange(state: ControllerState, leader: LaunchedInstance, task
     if (next?.phase !== 'ready' && next?.phase !== 'queued') break;
     if (next.task !== null || restartsOf(next) !== restartsOf(leader)) break;
     setTrailing(state, next, leader);
+    next.generation = leader.generation;
     trailers.push(next);
   }
   if (trailers.length === 0) return task;
@@ -106,6 +107,7 @@ export function recoverTrailers(state: ControllerState, job: Job, { index, follo
   leader.task.trailers = Array.from({ length: count }, (_, i) => {
     const trailer = job.instances.get(index + i + 1) ?? addInstance(state, job, index + i + 1);
     setTrailing(state, trailer, leader);
+    trailer.generation = leader.generation;
     return trailer;
   });
 }

@@ -44,6 +44,8 @@ export function recordOf(instance: Instance): StoredInstance {
   if (instance.isUnmet) stored.unmet = true;
   if (instance.failedWith !== null) stored.failedWith = instance.failedWith;
   if (instance.silent !== null) stored.silent = instance.silent;
+  if (task !== null) stored.launchedMs = Math.floor(task.launchedMs);
+  if (instance.generation !== undefined) stored.generation = instance.generation;
   return stored;
 }
 
@@ -51,8 +53,8 @@ export function recordOf(instance: Instance): StoredInstance {
 const MAX_LEADERSHIPS = 10_000;
 
 function takeLeadership(state: ControllerState): JobOperation[] {
-  const { leadership: id, unstoredLaunch: lastLaunch, numbering } = state;
-  state.unstoredLaunch = 0;
+  const { leadership: id, unstoredSequence: lastLaunch, numbering } = state;
+  state.unstoredSequence = 0;
   const own: JobOperation = { type: 'SET_LEADERSHIP', id, lastLaunch };
   if (numbering.leaderships.size <= MAX_LEADERSHIPS) return [own];
 
@@ -73,7 +75,7 @@ function takeOperations(state: ControllerState): JobOperation[] {
   }
   if (state.usedNumber > 0) operations.push({ type: 'USE_JOB_NUMBERS', last: state.usedNumber });
   state.usedNumber = 0;
-  if (state.unstoredLaunch > 0) operations.push(...takeLeadership(state));
+  if (state.unstoredSequence > 0) operations.push(...takeLeadership(state));
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
   for (const job of changedJobs) {
     const { stored, versions, storedVersions } = job;

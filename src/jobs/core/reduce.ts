@@ -137,8 +137,8 @@ function resume(state: ControllerState, job: Job, effects: ControllerEffects): v
   deliver(job, effects);
 
   // The job has changed since its submission, and nothing records in which fields.
-  const { spec, createdMs, changedMs } = job.stored;
-  if (changedMs > createdMs && isBatch(spec) && !isLost(spec)) announceLimit(state, job, effects);
+  const { spec, createdSequence, changedSequence } = job.stored;
+  if (changedSequence !== createdSequence && isBatch(spec) && !isLost(spec)) announceLimit(state, job, effects);
   withholdStaleLimit(state, job);
 }
 

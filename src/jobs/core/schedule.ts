@@ -10,6 +10,7 @@ import type { ControllerEffects } from './events.js';
 import { notify } from './notify.js';
 import { CORRECTION_MS } from './policies.js';
 import { announceRun, resetInstances } from './runs.js';
+import { nextRun } from './sequence.js';
 import { amend, type ControllerState, isBetweenRuns, type Job, lastRunOf, timeOfDayMs } from './state.js';
 import { timerOf } from './timers.js';
 import { matchCount } from './update.js';
@@ -24,7 +25,7 @@ function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterat
 }
 
 /** The next run is due by this time at the latest, unless a wrong clock has planned it. */
-export function latestDueMs(state: ControllerState, spec: JobSpec, nowMs: number): number {
+function latestDueMs(state: ControllerState, spec: JobSpec, nowMs: number): number {
   return timesOf(state, spec, nowMs + CORRECTION_MS)?.next().value ?? Infinity;
 }
 
@@ -147,6 +148,7 @@ export function startRun(state: ControllerState, job: Job, scheduledMs: number |
   }
   const run = { state: 'RUNNING', ...(scheduledMs === null ? {} : { scheduledMs }), startedMs: nowMs } as const;
   addRun(state, job, run, job.stored.runs ?? []);
+  amend(state, job, nextRun(state));
   announceRun(state, job, 'run');
   resetInstances(state, job);
   matchCount(state, job);

@@ -7,7 +7,6 @@
 import { call } from '../../framework/driver/core/calls.js';
 import { outcomeOf } from '../../framework/task/core/outcome.js';
 import type { OutageStage } from '../../master/core/agents/outage.js';
-import { launchMsIn } from '../../protocol/launch-time.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentList } from './agent-watch.js';
@@ -33,7 +32,8 @@ export function noteSilence(state: ControllerState, instance: LaunchedInstance, 
   const stage = stageOf(state, agentId);
   if (instance.silent === null && address !== null && task.healthyMs !== null && task.healthError === '') {
     const listed = task.isHealthy && stage !== undefined;
-    setSilent(state, instance, { taskId, agentId, revision, address, checked, listed });
+    const launchedMs = Math.floor(task.launchedMs);
+    setSilent(state, instance, { taskId, agentId, revision, address, checked, listed, launchedMs });
   }
 
   if (phase !== 'unreachable' && !isAgentLost(state, agentId)) requestAgentList(state, effects);
@@ -46,7 +46,7 @@ export function noteReturn(state: ControllerState, status: TaskStatus, effects: 
   if (instance?.silent == null || outcomeOf(status) === 'unreachable') return;
 
   const { job, index, phase, task: present } = instance;
-  const { taskId, agentId, revision, address, checked } = instance.silent;
+  const { taskId, agentId, revision, address, checked, launchedMs = Infinity } = instance.silent;
   setSilent(state, instance, null);
 
   const isReplaced = present?.id !== taskId;
@@ -56,7 +56,7 @@ export function noteReturn(state: ControllerState, status: TaskStatus, effects: 
   if (isReplaced && present !== null) killStray(state, present.id, present.agentId, effects);
   if (isReplaced) describeEnd(instance, '');
 
-  const task = isReplaced ? newTask(state, taskId, agentId, Math.min(launchMsIn(taskId), state.nowMs)) : present;
+  const task = isReplaced ? newTask(state, taskId, agentId, Math.min(launchedMs, state.nowMs)) : present;
   task.address = { ...address, hostname: state.hostnames.get(agentId) ?? address.hostname };
   task.isChecked = checked;
   task.isUnconfirmed = true;

@@ -18,6 +18,7 @@ import {
   type StoredVolume,
 } from '../../protocol/stored/jobs.js';
 import type { DeletedJob } from '../../protocol/stored/late-agents.js';
+import type { Mark } from '../../protocol/stored/job-runs.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
@@ -26,7 +27,6 @@ import type { FailingAgents, Placement } from './placement.js';
 import { countOf, hasIndex, indicesOf, isLost } from './policies.js';
 import { printRequestId } from '../../base/request-id.js';
 import type { Findings } from './restore/findings.js';
-import type { Mark } from './restore/notes.js';
 import type { NamedVolumes } from './volumes/named-volumes.js';
 
 /** The task of an instance, until it has ended or is given up. */
@@ -91,6 +91,8 @@ export interface LastingFields {
   readonly index: number;
   /** Revision of the job that its present or last task was launched with. */
   revision: number;
+  /** That of the last restore before it has launched that task; undefined if none was, or a restore found the task. */
+  generation: number | undefined;
   /** The resources of that task, if its job has a layout (layout.ts). */
   size: Readonly<Record<string, number>> | null;
   /** Its last task that has ended. */
@@ -187,14 +189,16 @@ export interface Job {
 export interface RemovedJob extends Job {
   /** A user has removed it, not a later job. */
   readonly isDeleted: boolean;
+  /** The latest sequence number at its removal. */
+  readonly removedSequence: number;
 }
 
 export interface ControllerState {
   readonly seed: number;
   /** The random id of this controller, which lasts as long as its master leads. */
   readonly leadership: string;
-  /** The number of its last launch, until that is in a write; else 0. */
-  unstoredLaunch: number;
+  /** Its last sequence number, until that is in a write; else 0. */
+  unstoredSequence: number;
   readonly volumes: NamedVolumes;
   /** The address in `ConnectMaster`. */
   readonly master: string;
@@ -279,8 +283,6 @@ export interface ControllerState {
   readonly ending: Set<Job>;
   /** Names of jobs whose healthy instances have changed in this event. */
   readonly changedServices: Set<string>;
-  /** Number in the latest id of a task or notification; it only grows. */
-  lastNumber: number;
   /** Jobs whose stored fields have changed in this event. */
   readonly amended: Set<Job>;
   /** The timer is set that writes the changes, and states the demand. */

@@ -8,6 +8,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { limitText } from '../../protocol/messages/time-limit.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
+import { isChangedSince } from './restore/findings.js';
 import { amend, type ControllerState, type Job } from './state.js';
 import { timerOf } from './timers.js';
 
@@ -50,5 +51,5 @@ export function sendLimit(state: ControllerState, job: Job, effects: ControllerE
 
 /** After a restore, executors may have a later limit than their job, and a shorter one would end their tasks. */
 export function withholdStaleLimit({ findings }: ControllerState, job: Job): void {
-  if (findings !== null && job.stored.changedMs <= findings.restoredMs) job.withFormerLimit?.clear();
+  if (!isChangedSince(findings, job.stored)) job.withFormerLimit?.clear();
 }

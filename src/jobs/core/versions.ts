@@ -9,6 +9,7 @@ import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { addFollower, inputsFor, removeFollower } from './after.js';
 import { runsSpec } from './changed-fields.js';
 import { isOutdated, isService } from './policies.js';
+import { nextSequence } from './sequence.js';
 import { amend, type ControllerState, type Job } from './state.js';
 
 const MAX_VERSIONS = 10;
@@ -27,7 +28,8 @@ function setSpecs(state: ControllerState, job: Job, spec: JobSpec, pending: JobS
 export function changeSpec(state: ControllerState, job: Job, spec: JobSpec, pending?: JobSpec): void {
   setSpecs(state, job, spec, pending);
   const version = job.stored.version + 1;
-  amend(state, job, { version, changedMs: state.nowMs, message: undefined, changeFailed: undefined });
+  const changed = { changedMs: state.nowMs, changedSequence: nextSequence(state) };
+  amend(state, job, { version, ...changed, message: undefined, changeFailed: undefined });
 }
 
 /** Whether a job can return to a version without becoming another kind of job, or losing its volumes. */

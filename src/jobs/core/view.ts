@@ -25,7 +25,7 @@ import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
-import { withheldVolumeText } from './restore/first-volumes.js';
+import { withheldVolumeText } from './volumes/first-volumes.js';
 import { unadoptedText } from './restore/unadopted.js';
 import { retryOf } from './retry.js';
 import {
@@ -293,6 +293,8 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     display_name: spec.displayName ?? null,
     ended: endOf(job),
     change_failure: changeFailureOf(state, job),
+    created_sequence: stored.createdSequence ?? 0,
+    changed_sequence: stored.changedSequence ?? 0,
     ...(isFailing(state, job) ? { failing: { restarts: restartsIn(job) } } : {}),
     ...(isDown(state, job) ? { down: true } : {}),
     ...(isLost(spec) ? { description_lost: true } : {}),

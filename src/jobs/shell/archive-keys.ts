@@ -11,6 +11,8 @@ export interface ArchivedFacts extends JobFacts {
   readonly isDeleted?: boolean;
   /** A later job has taken its name. If a restore loses that job, the name must not lead to this one. */
   readonly isReplaced?: boolean;
+  /** The latest sequence number when the line was written. */
+  readonly sequence?: number;
 }
 
 /** A job as a query returns it; `json` is its record. */

@@ -121,6 +121,7 @@ class Controllers implements JobControllers {
   private readonly listeners = new Set<(name: string) => void>();
   private readonly numbering: Numbering = {
     last: 0,
+    sequence: 0,
     leaderships: new Map(),
     isNameTaken: (name) => this.find(name) !== undefined || this.admission.isPending(name),
     isNumberTaken: (number) => this.findByNumber(number) !== undefined,

@@ -6,9 +6,11 @@ import { copyOf, type HistoryRecord } from '../../master/shell/history/record.js
 import { hasEnded } from '../../framework/task/core/outcome.js';
 import type { Reason, TaskStatus } from '../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
-import { addAttempt, addNote, evidenceFor } from '../core/restore/evidence.js';
+import { migrateNote } from '../../protocol/stored/migrations/sequences.js';
+import { sequenceIn } from '../../protocol/task-sequence.js';
+import type { JobNote } from '../../protocol/stored/job-runs.js';
+import { addAttempt, addNote, addRemoval } from '../core/restore/evidence.js';
 import type { Findings } from '../core/restore/findings.js';
-import type { JobNote } from '../core/restore/notes.js';
 import type { ArchivedFacts } from './archive-keys.js';
 import { JobArchive } from './archive.js';
 import { filterIn } from './job-filter.js';
@@ -32,6 +34,7 @@ function addRecord(findings: Findings, record: HistoryRecord): void {
 
   addAttempt(findings, owner.job, {
     id,
+    sequence: sequenceIn(id),
     index,
     principal: owner.principal || null,
     role: owner.role,
@@ -62,7 +65,7 @@ export class JobHistory {
 
   note(notes: readonly JobNote[]): void {
     const ended = this.nowMs() / 1000;
-    const factsOf = ({ run: { number, outline }, principal }: JobNote): ArchivedFacts => ({
+    const factsOf = ({ run: { number, outline }, principal, after }: JobNote): ArchivedFacts => ({
       first: number,
       last: number,
       name: outline.name,
@@ -72,6 +75,7 @@ export class JobHistory {
       role: '',
       created: 0,
       ended,
+      sequence: after,
     });
     this.notes.add(notes.map((note) => [factsOf(note), note]));
   }
@@ -88,8 +92,8 @@ export class JobHistory {
     );
     const records: HistoryRecord[] = [];
     const add = (record: HistoryRecord): void => {
-      const { id, owner, startMs, endMs } = record;
-      const isOfRemoved = !isKnown(owner.job) && startMs <= (removals.get(owner.job)?.ended ?? 0) * 1000;
+      const { id, owner, endMs } = record;
+      const isOfRemoved = !isKnown(owner.job) && sequenceIn(id) <= (removals.get(owner.job)?.sequence ?? -1);
       if (owner.runsJobs === true && id !== '' && endMs >= sinceMs && !isOfRemoved) records.push(copyOf(record));
     };
     await this.tasks.read(
@@ -98,10 +102,9 @@ export class JobHistory {
     );
 
     for (const record of records) addRecord(findings, record);
-    for (const { json } of notes) addNote(findings, JSON.parse(json) as JobNote);
-    for (const [name, { ended, last, isDeleted = false }] of removals) {
-      evidenceFor(findings, name).removal = { endedMs: Math.ceil((ended ?? 0) * 1000), isDeleted };
-      findings.lastNumber = Math.max(findings.lastNumber, last);
+    for (const { json } of notes) addNote(findings, migrateNote(JSON.parse(json) as JobNote));
+    for (const [name, { last, sequence = 0, isDeleted = false }] of removals) {
+      addRemoval(findings, name, last, { sequence, isDeleted });
     }
   }
 

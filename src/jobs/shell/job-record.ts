@@ -197,6 +197,7 @@ export function endedJobOf(state: ControllerState, job: RemovedJob): EndedJob {
   const found = { state, job };
   const jobName = job.stored.spec.name;
   const isReplaced = state.jobs.has(jobName);
-  const more = { jobName, isReplaced, frameworkId: state.driver.frameworkId, isDeleted: job.isDeleted };
+  const { isDeleted, removedSequence: sequence } = job;
+  const more = { jobName, isReplaced, frameworkId: state.driver.frameworkId, isDeleted, sequence };
   return [Object.assign(factsOf(found), more), recordOf(found, summarizeJob(state, job))];
 }

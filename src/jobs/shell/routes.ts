@@ -11,7 +11,7 @@ import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { appliedSpecOf } from '../core/apply.js';
 import { isDryRun, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
-import { withheldVolumeText } from '../core/restore/first-volumes.js';
+import { withheldVolumeText } from '../core/volumes/first-volumes.js';
 import { noticeOf, summarizeJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { respondPieces } from '../../platform/http/json-stream.js';

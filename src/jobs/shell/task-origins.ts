@@ -1,24 +1,14 @@
 /**
- * Clients look for the tasks of a job in its framework, and since its creation. A takeover leaves tasks in another
- * framework, and a job that is submitted again after a restore has tasks that are older than itself. These may be
- * in a framework that the registry has lost.
+ * Clients look for the tasks of a job in its framework. A takeover leaves tasks in another one, and a job that is
+ * submitted again after a restore may have tasks in a framework that the registry has lost.
  */
 import { defined } from '../../base/defined.js';
 import type { InstanceView, JobView } from '../../protocol/job-responses.js';
-import { launchMsIn } from '../../protocol/launch-time.js';
 import { rangeTaskOf } from '../../protocol/messages/ranges.js';
 import type { FoundJob } from './found-job.js';
 import type { JobControllers } from './job-controllers.js';
 
 type Frameworks = Pick<JobControllers, 'frameworkOf' | 'predecessorsOf'>;
-
-function firstLaunchOf({ state, job: { stored, instances } }: FoundJob): number | undefined {
-  if (state.findings === null) return undefined;
-
-  let firstMs = stored.createdMs;
-  for (const { task } of instances.values()) if (task !== null) firstMs = Math.min(firstMs, launchMsIn(task.id));
-  return firstMs < stored.createdMs ? firstMs / 1000 : undefined;
-}
 
 export function withTaskOrigins(view: JobView, found: FoundJob, frameworks: Frameworks): JobView {
   const frameworkOf = (principal: string): string | undefined => frameworks.frameworkOf(principal || null);
@@ -44,7 +34,6 @@ export function withTaskOrigins(view: JobView, found: FoundJob, frameworks: Fram
     return { ...instance, ...defined({ framework_id: frameworkId }) };
   };
 
-  const timed = { ...view, ...defined({ first_launch: firstLaunchOf(found) }) };
-  if (former.length === 0) return timed;
-  return { ...timed, instances: view.instances.map(withFramework), former_framework_ids: former };
+  if (former.length === 0) return view;
+  return { ...view, instances: view.instances.map(withFramework), former_framework_ids: former };
 }

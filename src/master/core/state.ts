@@ -311,12 +311,6 @@ export interface Task extends Listed<Task>, UpdateUuid {
    * would store the field as a small integer, and would have to convert all task objects once a timestamp is assigned.
    */
   endedMs: number | null;
-  /**
-   * When a job's task was launched, by a master's clock, so that the time can be compared with the job's timestamps.
-   * Usually null, because `startedMs` serves that purpose. It is needed if this master learned of the task from an
-   * agent, for example after a failover, since `startedMs` then comes from the agent's clock.
-   */
-  launchedMs: number | null;
   /** How this master learned of the task. Null once the ended task is queued for the task history (`endedTasks`). */
   origin: TaskOrigin | null;
   /** The latest known state; the framework may not have received it yet. */

@@ -122,7 +122,7 @@ const pinnedImage = object(
   {
     digest: text('Digest of the image.'),
     revision: integer('Revision of the job.'),
-    beginMs: timeMs('When the run began.', 'begin'),
+    runSequence: integer('That of the run.'),
   },
   'What the tag `latest` stood for when the first instance of a run started.',
 );
@@ -154,6 +154,10 @@ export const storedJob = object(
     volumes: optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.')),
     id: since(11, optional(text('Random; its tasks and volumes carry it.'))),
     generation: since(11, optional(integer('That of the last restore before its last change by a user.'))),
+    createdSequence: since(11, optional(integer('Tasks of its name with a lower sequence number are of former jobs.'))),
+    changedSequence: since(11, optional(integer('The sequence number of its last change.'))),
+    runSequence: since(11, optional(integer('The sequence number with which its present run began.'))),
+    runGeneration: since(11, optional(integer('That of the last restore before its present run.'))),
     formerLaunch: since(11, optional(integer('It has known its tasks without a stamp up to this launch number.'))),
     rivalVolumes: since(11, optional(list(storedVolume, 'Other volumes that may have the latest data of an index.'))),
     outdatedVolumes: since(
@@ -180,6 +184,8 @@ export function startedRunOf({ runs }: StoredJob): StoredRun | undefined {
 
 export const INSTANCE_STATES = ['WAITING', 'LAUNCHED', 'SUCCEEDED', 'FAILED'] as const;
 
+const launchedMs = since(11, optional(timeMs('When the task was launched.', 'launched')));
+
 const silentTask = object(
   {
     taskId,
@@ -188,6 +194,7 @@ const silentTask = object(
     address,
     checked: flag('It has a health check.'),
     listed: flag('It is still among the addresses of its service.'),
+    launchedMs,
   },
   'A task that was healthy when its agent became unreachable.',
 );
@@ -218,6 +225,8 @@ export const storedInstance = object(
     unmet: optional(flag('`stopIfUnmet` has cancelled this index.')),
     failedWith: optional(integer('Index of the instance whose failure has stopped its gang.')),
     silent: optional(silentTask),
+    launchedMs,
+    generation: since(11, optional(integer('That of the last restore before its last launch.'))),
   },
   'The latest run of an instance.',
 );
@@ -232,7 +241,7 @@ export const jobFrameworks = longList(
 export const jobNumbers = object({ last: integer('The highest one so far.') }, 'The numbers of jobs.');
 
 export const jobLeadership = object(
-  { id: text('Random id.'), lastLaunch: integer('The number in the id of its last task.') },
+  { id: text('Random id.'), lastLaunch: integer('The last sequence number that it has taken.') },
   'The time for which a leader has run the jobs of a principal.',
 );
 
@@ -277,7 +286,7 @@ export interface JobRegistry {
   readonly frameworks: Map<string, FrameworkId>;
   /** The highest number that a job has had. */
   lastNumber: number;
-  /** The last launch of each leadership that has launched a task. */
+  /** The last sequence number that each leadership has taken. */
   readonly leaderships: Map<string, number>;
   restore?: StoredRestore;
   lateAgents?: LateAgents;
@@ -303,7 +312,6 @@ export type JobOperation =
     }
   | { readonly type: 'SET_JOB_RESTORE'; readonly restore: StoredRestore }
   | { readonly type: 'SET_UNREPORTED_AGENTS'; readonly unreported: AgentId[] }
-  | { readonly type: 'SET_LAST_LAUNCH'; readonly lastLaunchMs: number }
   | { readonly type: 'ADD_DELETED_JOBS'; readonly jobs: readonly DeletedJob[] }
   /** Without `lastLaunch`, it forgets the leadership. */
   | { readonly type: 'SET_LEADERSHIP'; readonly id: string; readonly lastLaunch?: number }
@@ -370,7 +378,6 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
     case 'SET_JOB_RESTORE':
       return [RESTORE, LATE_AGENTS];
     case 'SET_UNREPORTED_AGENTS':
-    case 'SET_LAST_LAUNCH':
     case 'ADD_DELETED_JOBS':
       return [LATE_AGENTS];
   }
@@ -471,9 +478,6 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
       return true;
     case 'SET_UNREPORTED_AGENTS':
       amendLateAgents(registry, { unreported: operation.unreported });
-      return true;
-    case 'SET_LAST_LAUNCH':
-      amendLateAgents(registry, { lastLaunchMs: operation.lastLaunchMs });
       return true;
     case 'ADD_DELETED_JOBS':
       amendLateAgents(registry, { deleted: [...(registry.lateAgents?.deleted ?? []), ...operation.jobs] });

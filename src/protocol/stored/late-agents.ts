@@ -20,7 +20,7 @@ export type DeletedJob = Type.Static<typeof deletedJob>;
 export const lateAgents = object(
   {
     unreported: optional(longList(agentId, 'Agents of the backup that new volumes still wait for.')),
-    lastLaunchMs: optional(timeMs('The latest date in an id from before the restore, if it is later.', 'lastLaunch')),
+    lastLaunchMs: optional(timeMs('Until 0.7.0: the latest date in an id from before the restore.', 'lastLaunch')),
     deleted: optional(longList(deletedJob, 'Their tasks end when an agent reports them; the oldest first.')),
   },
   'What jobs need to know when an agent reports late.',

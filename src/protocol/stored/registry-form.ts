@@ -339,7 +339,6 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
     case 'SET_UNREPORTED_AGENTS':
-    case 'SET_LAST_LAUNCH':
     case 'SET_LEADERSHIP':
     case 'ADD_DELETED_JOBS':
     case 'USE_JOB_NUMBERS':

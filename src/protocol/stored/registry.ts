@@ -200,7 +200,6 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
     case 'SET_JOB_FRAMEWORK':
     case 'SET_JOB_RESTORE':
     case 'SET_UNREPORTED_AGENTS':
-    case 'SET_LAST_LAUNCH':
     case 'SET_LEADERSHIP':
     case 'ADD_DELETED_JOBS':
     case 'USE_JOB_NUMBERS':

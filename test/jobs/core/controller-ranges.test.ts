@@ -158,17 +158,21 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
 
 test('an agent without ranges resends a status, and the master fails before the split is stored: no index repeats', () => {
   const play = new ArrayPlay();
+  const hasSingle = (): boolean =>
+    [...(play.on.cluster.jobs?.state.byTask.values() ?? [])].some(
+      ({ task }) => task.isSplit && task.trailers === undefined,
+    );
   let singles = 0;
-  play.advance(100);
-  for (const ms of [21, 161, 1, 111, 171]) {
-    play.advance(ms);
-    const instances = [...(play.on.cluster.jobs?.state.byTask.values() ?? [])];
-    singles += instances.filter(({ task }) => task.isSplit && task.trailers === undefined).length;
+  for (let step = 0; singles < 3 && step < 500; step++) {
+    play.advance(RUN_MS / 2);
+    if (!hasSingle()) continue;
+
+    singles++;
     play.on.failOver();
   }
 
   play.finish();
-  assert.ok(singles > 0, 'no failover has met a range that ran as a single task: these times no longer reach the case');
+  assert.ok(singles > 0, 'no failover has met a range that ran as a single task');
   assert.deepEqual([play.on.job().succeeded, play.repeated()], [COUNT, []]);
 });
 

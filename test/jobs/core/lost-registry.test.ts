@@ -415,7 +415,7 @@ test('a database that was started while the clock was ahead is taken back after 
   settle(on, () => on.apply(OTHER));
 
   // A leader that has started with a wrong clock dates the ids of tasks and volumes a day ahead.
-  on.cluster.jobs!.state.lastNumber += 86_400_000;
+  on.cluster.jobs!.state.numbering.sequence += 86_400_000;
   settle(on, () => on.apply(DB));
   const [tasks, listed] = [on.tasks(), on.listed('db')];
 

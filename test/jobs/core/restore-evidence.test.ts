@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobCall } from '../../../src/jobs/core/events.js';
-import { runIn } from '../../../src/jobs/core/restore/job-run.js';
 import { unreportedStops } from '../../../src/jobs/core/stops.js';
 import { recordOf } from '../../../src/jobs/shell/job-record.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { runIn } from '../../../src/protocol/stored/job-runs.js';
 import fc from '../../property.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 

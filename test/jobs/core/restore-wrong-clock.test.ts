@@ -1,4 +1,4 @@
-/** A clock that was ahead has dated a run of a schedule in the future. A restore must not take it for the latest. */
+/** Whatever the clocks have said, a restore knows which run and which task is the later one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
@@ -85,7 +85,7 @@ const RESTORES = [
 ];
 
 for (const { fate, runMs, afterMs } of RESTORES) {
-  test(`a backup from during a misdated run that ${fate} leads to the runs of a failover`, () => {
+  test(`a backup from during a run of a wrong clock that ${fate} leads to the runs of a failover`, () => {
     const outcomeOf = (fault: 'failover' | 'restore') => {
       const on = cluster(10_000, { ...WORK, labels: ends('finish', runMs) });
       setClock(on, DAY_MS);
@@ -127,3 +127,100 @@ for (const hasHistory of [true, false]) {
     assert.deepEqual([on.launched.length, run?.scheduled, next], [1, dueAt, dueAt + DAY_MS / 1000]);
   });
 }
+
+const BATCH: JobSpec = { name: 'work', command: 'x', count: 2, labels: ends('finish', 4000) };
+const SETTLE_MS = 60_000;
+
+/** As if the leader had started with a clock that is a day ahead. */
+function skipAhead(on: ControlledCluster): void {
+  on.cluster.jobs!.state.numbering.sequence += DAY_MS;
+}
+
+for (const hasHistory of [true, false]) {
+  test(`a stop and a restart after a clock that was ahead outlast a restore${hasHistory ? '' : ', without a history'}`, () => {
+    const on = cluster(10_000, { ...BATCH, name: 'first' });
+    const restore = on.backUp();
+    skipAhead(on);
+    on.applyAll([BATCH, { ...BATCH, name: 'stopped', labels: {} }]);
+    on.advance(10_000);
+    const later = on.backUp();
+
+    on.failOver();
+    on.advance(10_000);
+    on.call({ type: 'RESTART', name: 'work' });
+    on.call({ type: 'STOP', name: 'stopped' });
+    on.advance(10_000);
+
+    const outcome = () => [
+      on.launched.length,
+      on.view('work').instances.map(({ task_id: id }) => id),
+      on.job('stopped').state,
+    ];
+    const before = outcome();
+    for (const step of [later, restore]) {
+      if (!hasHistory) on.notes.length = 0;
+      step();
+      on.advance(SETTLE_MS);
+      assert.deepEqual(outcome(), before);
+    }
+  });
+}
+
+/** A task that the backup lacks runs on a1, which misses the restore. Its number is higher than all later ones. */
+function withLateTask(): ControlledCluster {
+  const on = new ControlledCluster(1, [], { maxReportedTasks: 10_000, agentPingTimeoutMs: 10_000 });
+  on.apply({ name: 'work', command: 'x', hold: true });
+  const restore = on.backUp();
+  skipAhead(on);
+  on.call({ type: 'RELEASE', name: 'work' });
+  on.advance(2000);
+
+  on.network.cut('a1', 'master');
+  on.notes.length = 0;
+  restore();
+  on.advance(SETTLE_MS);
+  return on;
+}
+
+function reportLate(on: ControlledCluster): void {
+  on.failOver();
+  on.advance(SETTLE_MS);
+  on.network.healAll();
+  on.advance(SETTLE_MS);
+}
+
+test('a late task of a clock that was ahead does not undo a stop since the restore', () => {
+  const on = withLateTask();
+  on.call({ type: 'STOP', name: 'work' });
+  reportLate(on);
+  assert.deepEqual([on.job('work').state, on.infos()], ['STOPPED', []]);
+});
+
+test('a late task of a clock that was ahead does not replace one that has started since the restore', () => {
+  const on = withLateTask();
+  on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+  on.call({ type: 'RELEASE', name: 'work' });
+  on.advance(SETTLE_MS);
+
+  reportLate(on);
+  assert.deepEqual([on.launched.length, on.infos()], [2, on.launchedInfos.slice(1)]);
+});
+
+test('a late task of a clock that was ahead is adopted if its index has not started again', () => {
+  const on = withLateTask();
+  reportLate(on);
+  assert.deepEqual([on.job('work').state, on.launched.length], ['RUNNING', 1]);
+
+  on.call({ type: 'STOP', name: 'work' });
+  on.advance(10_000);
+  assert.deepEqual(on.infos(), []);
+});
+
+test('a job that was deleted just before the backup stays deleted', () => {
+  const on = cluster(10_000, BATCH);
+  on.advance(10_000);
+  on.call({ type: 'REMOVE', name: 'work' });
+  on.backUp()();
+  on.advance(SETTLE_MS);
+  assert.equal(on.cluster.jobs!.state.jobs.size, 0);
+});

@@ -107,8 +107,9 @@ test('the exit code of a client is that of the fields', () => {
   }
 });
 
-test('the tasks of a job are selected and sorted by the time of their launch, whatever their ids are', () => {
+test('the tasks of a job are selected and sorted by their sequence numbers, whatever the clocks say', () => {
   const task = (id: string, launched: number): TaskJson => ({ id, name: 'web.0', launched }) as TaskJson;
-  const tasks = [task('web.0.a', 30), task('web.0.b', 20), task('web.0.zzzzzzzz', 5)];
-  assert.deepEqual(instanceTasks({ name: 'web', created: 10 } as JobSummary, tasks), [tasks[1], tasks[0]]);
+  const tasks = [task('web.0.b', 5), task('web.0.a', 20), task('web.0.9', 30)];
+  const job = { name: 'web', created: 10, created_sequence: 10 } as JobSummary;
+  assert.deepEqual(instanceTasks(job, tasks), [tasks[1], tasks[0]]);
 });

@@ -34,7 +34,7 @@ class Database extends ControlledCluster {
 
   /** A leader that has started with a wrong clock dates the ids of tasks and volumes ahead. */
   skewClock(): void {
-    this.cluster.jobs!.state.lastNumber = this.world.nowMs + DAY_MS;
+    this.cluster.jobs!.state.numbering.sequence = this.world.nowMs + DAY_MS;
   }
 
   loseRegistry(): void {

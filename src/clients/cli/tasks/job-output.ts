@@ -41,7 +41,7 @@ export interface FollowedJob {
   readonly request: MasterClient;
   readonly access: AgentAccess;
   readonly job: JobView;
-  /** Only tasks that were launched since this time, in seconds. */
+  /** Only tasks that were launched since this sequence number. */
   readonly since: number;
   readonly streams: readonly Output['name'][];
   /** Where the output of tasks that exist already begins. */

@@ -1,15 +1,16 @@
 /** Makes a task that an agent has reported the task of an instance, as if this controller had launched it. */
 import { call } from '../../../framework/driver/core/calls.js';
 import type { Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { rangeOf, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { ControllerEffects } from '../events.js';
 import { addInstance, describeEnd, newTask, setCancelled, setHealthy, setPhase } from '../instances.js';
 import { layoutOf } from '../layout.js';
 import { hasHealth, isService } from '../policies.js';
 import { hasTrailers, recoverTrailers } from '../ranges.js';
+import { launchOrderOf } from '../sequence.js';
 import { amend, type ControllerState, hostOf, type Instance, type InstanceTask, isWanted, type Job } from '../state.js';
 import { retire } from '../update.js';
 import type { FoundTask } from './findings.js';
@@ -26,9 +27,9 @@ export function finishedInRange({ statuses }: Task): number | null {
 }
 
 /** The backup may have an instance in a range that was split, or lost, before a task with this launch. */
-export function leaveRange(state: ControllerState, instance: Instance, launchMs: number): void {
+export function leaveRange(state: ControllerState, instance: Instance, sequence: number): void {
   const leader = instance.phase === 'trailing' ? instance.leader : instance;
-  if (hasTrailers(leader) && launchMsIn(leader.task!.id) <= launchMs) dropRange(state, leader);
+  if (hasTrailers(leader) && launchOrderOf(state, leader) <= sequence) dropRange(state, leader);
 }
 
 /** The indices of a range wait again, until they adopt a task. */
@@ -83,12 +84,13 @@ export function adoptTask(
 ): void {
   const { task } = found;
   const { id: taskId, agentId } = task;
-  const { spec, createdMs } = job.stored;
+  const { spec, createdMs, createdSequence = 0 } = job.stored;
   const index = found.index + (finishedInRange(task) ?? 0);
-  const launchMs = launchMsIn(taskId);
+  const sequence = sequenceIn(taskId);
 
   // Clients take tasks that are older than their job for those of a former job with this name.
-  if (launchMs < createdMs) amend(state, job, { createdMs: launchMs });
+  if (sequence < createdSequence)
+    amend(state, job, { createdSequence: sequence, createdMs: Math.min(createdMs, task.startedMs) });
   if (spec.everyAgent === true) {
     for (const [other, id] of job.agents) if (id === agentId) job.agents.delete(other);
     job.agents.set(index, agentId);
@@ -98,17 +100,16 @@ export function adoptTask(
   leaveRange(state, instance, Infinity);
   if (instance.task !== null) killStray(state, instance.task.id, instance.task.agentId, effects);
 
-  const own = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));
+  const own = newTask(state, taskId, agentId, task.startedMs);
   setPhase(state, instance, 'starting', own);
   describeEnd(instance, '');
-  Object.assign(instance, { revision, isCancelled: false, isUnmet: false });
+  Object.assign(instance, { revision, generation: undefined, isCancelled: false, isUnmet: false });
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(task.resources.scalarQuantities());
   own.isSurplus = !isWanted(job, index);
   adoptRange(state, instance, found);
   if (hasHealth(spec)) adoptHealth(state, instance, own, task);
 
   if (isService(spec) && (own.isSurplus || revision < job.stored.revision)) state.updating.add(job);
-  state.lastNumber = Math.max(state.lastNumber, launchMs);
   state.changedInstances.add(instance);
   state.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
 }

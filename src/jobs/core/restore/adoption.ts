@@ -6,18 +6,19 @@
  * 2. A task from before the restore is killed only if its index has had a later one, or was stopped after its launch.
  * 3. A job takes only what has its name and role, and its principal or one whose jobs it may take over.
  * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance. A new
- *    volume waits longer (first-volumes.ts).
+ *    volume waits longer (../volumes/first-volumes.ts).
  * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
  * 6. What a job of its name does not take stays as it is, and the job names it.
  *
- * Stamps decide about the tasks of services (task-stamp.ts). Volumes have their own laws (../volumes/review.ts).
+ * Sequence numbers say what is later (../sequence.ts). Stamps decide about the tasks of services (task-stamp.ts).
+ * Volumes have their own laws (../volumes/review.ts).
  *
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import { volumeIdsIn } from '../../../resources/task-resources.js';
 import { isRecurring } from '../after.js';
 import { runsSpec } from '../changed-fields.js';
@@ -28,26 +29,18 @@ import { isNumberName, skipNumbers } from '../numbers.js';
 import { countOf, isLost, isOutdated, isService, waitsForAgents } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
 import { resumeSchedule } from '../schedule.js';
+import { changeOrderOf, launchOrderOf, passSequence, runOrderOf } from '../sequence.js';
 import { amend, type ControllerState, hasTasks, isOver, isRegular, type Job, roleOf } from '../state.js';
 import { handleStatus } from '../statuses.js';
 import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { reviewVolumes } from '../volumes/review.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
-import {
-  addLostJobs,
-  attemptsOf,
-  attemptsOfRun,
-  beginLatestRun,
-  passOverMisdated,
-  predecessorsFirst,
-} from './catch-up.js';
-import { type Attempt, attemptsIn, isSince } from './evidence.js';
+import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
+import { type Attempt, attemptsIn } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
-import { runBeginMs } from './job-run.js';
 import { isOfService, widenLost } from './lost-jobs.js';
-import { misdatedTest } from './misdated.js';
-import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
+import { inferStop, isStoppedSince, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
 import { stampIn } from './task-stamp.js';
@@ -97,22 +90,22 @@ function versionOf({ task }: FoundTask): number {
   return stampIn(task.extras.labels).version;
 }
 
-function verdictOfBatch(job: Job, found: FoundTask, index: number): Verdict {
-  const { spec, createdMs } = job.stored;
+function verdictOfBatch(state: ControllerState, job: Job, found: FoundTask, index: number): Verdict {
+  const { spec } = job.stored;
   const { task } = found;
-  const launchMs = launchMsIn(task.id);
-  const isEarlier = launchMs < createdMs;
+  const sequence = sequenceIn(task.id);
+  const isEarlier = sequence < runOrderOf(state, job.stored);
 
   // The end of other work with this name must not become the result of the job.
   const isSameWork = runsSpec(spec, task.extras.labels) ?? !(isEarlier && isNumberName(spec.name));
   if (!isSameWork && spec.schedule === undefined && (isEarlier || isOver(job))) return 'leave';
-  if (isStoppedSince(job, index, launchMs)) return 'reject';
+  if (isStoppedSince(state, job, index, sequence)) return 'reject';
 
   const instance = job.instances.get(index);
   // A master may have given a task up that its agent still runs.
   const isGivenUp = instance?.task === null && instance.ended?.cause === 'lost' && spec.gang !== true;
-  const isReplaced = isGivenUp ? lastLaunchOf(instance) > launchMs : lastLaunchOf(instance) >= launchMs;
-  if (isReplaced) return 'reject';
+  const last = launchOrderOf(state, instance);
+  if (isGivenUp ? last > sequence : last >= sequence) return 'reject';
 
   // An update must not begin before the predecessors have ended.
   if (job.isHeld && !isSameWork) return 'leave';
@@ -131,7 +124,7 @@ function verdictOn(state: ControllerState, findings: Findings, job: Job, found: 
     return isGivenUp || job.stored.stopped === true ? 'reject' : 'leave';
   }
   if (isService(spec)) return verdictOfService(findings, job, found);
-  return verdictOfBatch(job, found, found.index + (finishedInRange(task) ?? 0));
+  return verdictOfBatch(state, job, found, found.index + (finishedInRange(task) ?? 0));
 }
 
 /** A service keeps the volumes that it has gained since the backup in service. */
@@ -153,7 +146,7 @@ function tasksToJudge({ unreachable }: ControllerState, findings: Findings, { st
   const known = isService(spec) && waitsForAgents(spec) ? [...(findings.tasks.get(spec.name)?.values() ?? [])] : [];
 
   const tasks = [...foundTasks(findings, spec.name), ...known.filter(isAwaited)];
-  if (!isService(spec)) return tasks.sort((a, b) => launchMsIn(a.task.id) - launchMsIn(b.task.id));
+  if (!isService(spec)) return tasks.sort((a, b) => sequenceIn(a.task.id) - sequenceIn(b.task.id));
 
   const isEnding = ({ task }: FoundTask): number => Number(task.state === 'TASK_KILLING');
   return tasks.sort((a, b) => isEnding(a) - isEnding(b) || versionOf(b) - versionOf(a));
@@ -206,29 +199,24 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const { name } = given.stored.spec;
   const isOwn = (owner: Pick<Attempt, 'principal' | 'role'>): boolean =>
     owner.role === roleOf(given) && mayAdopt(state, owner);
-  const own = attemptsOf(findings, name).filter((one) => isOwn(one) && !isOfService(one));
-  const attempts = passOverMisdated(state, findings, given, own, effects);
+  const attempts = attemptsOf(findings, name).filter((one) => isOwn(one) && !isOfService(one));
   const evidence = findings.evidence.get(name);
   if (evidence === undefined) return [given, false];
 
   const { note: latest, marks, removal } = evidence;
-  const isMisdated = misdatedTest(state, findings, given);
-  const isDated = latest !== null && !isMisdated(latest.run.beginMs);
-  const note = isDated && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
+  const note =
+    latest !== null && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
   const job = beginLatestRun(state, findings, given, note, attempts, effects);
-  const { changedMs } = job.stored;
+  const changed = changeOrderOf(state, job.stored);
   const ofRun = attemptsOfRun(state, findings, job, attempts);
-  widenLost(
-    state,
-    job,
-    attempts.filter((one) => isSince(one, runBeginMs(job.stored))),
-  );
+  const ownAttempts = attempts.filter(({ sequence }) => sequence >= runOrderOf(state, job.stored));
+  widenLost(state, job, ownAttempts);
 
   const tracked = state.driver.tasks.size;
   replayAttempts(state, job, ofRun, effects);
   const hasAdopted = adoptTasks(state, findings, job, effects);
 
-  const isNoted = note?.run.beginMs === runBeginMs(job.stored) && note.changedMs >= changedMs;
+  const isNoted = note?.run.sequence === runOrderOf(state, job.stored) && note.changedSequence >= changed;
   if (isNoted && !evidence.isReplayed) {
     replaySettings(state, job, note, effects);
     replayNote(state, job, note, marks);
@@ -236,12 +224,12 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   evidence.isReplayed ||= isNoted;
   evidence.isTaken = true;
 
-  const wasRemoved = removal !== null && removal.endedMs >= Math.floor(job.stored.changedMs);
+  const wasRemoved = removal !== null && removal.sequence >= changeOrderOf(state, job.stored);
   if (wasRemoved && !isOver(job) && !hasTasks(job) && !isRecurring(state, job.stored.spec)) {
     // The history has the result of a job that has made room for others.
     if (removal.isDeleted) stopJob(state, job);
     else dropJob(state, job);
-  } else if (!awaitsAgents(findings, job) && !evidence.isReplayed && changedMs <= findings.restoredMs) {
+  } else if (!awaitsAgents(findings, job) && !evidence.isReplayed && !isChangedSince(findings, job.stored)) {
     inferStop(state, job, ofRun);
   }
 
@@ -269,10 +257,10 @@ function endWait(state: ControllerState, findings: Findings, job: Job, effects: 
   if (spec.schedule !== undefined) resumeSchedule(state, job, effects);
 }
 
-function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes } }: Job): boolean {
-  const { isInGrace, isSettled, areAgentsAwaited, restoredMs } = findings;
+function awaitsAgents(findings: Findings, { stored: { spec, createdSequence = 0, volumes } }: Job): boolean {
+  const { isInGrace, isSettled, areAgentsAwaited, lastSequence } = findings;
   const mayLackVolumes = spec.volume !== undefined && volumes === undefined;
-  return isInGrace || (areAgentsAwaited && (mayLackVolumes || (!isSettled && createdMs <= restoredMs)));
+  return isInGrace || (areAgentsAwaited && (mayLackVolumes || (!isSettled && createdSequence <= lastSequence)));
 }
 
 /** Services need their instances at once. Other jobs wait for the grace period, to see most evidence together. */
@@ -294,7 +282,7 @@ export function adoptAllFindings(state: ControllerState, effects: ControllerEffe
   const { findings, principal } = state;
   if (findings === null) return;
 
-  state.lastNumber = Math.max(state.lastNumber, findings.lastLaunchMs);
+  passSequence(state, findings.lastSequence);
 
   const isSkipping = findings.lastNumber > state.numbering.last || findings.skipped.last === 0;
   skipNumbers(state, findings.lastNumber);

@@ -1,8 +1,8 @@
 /** Finds the run of each job that the newest evidence belongs to, and adds the jobs that the backup lacks. */
 import { defined } from '../../../base/defined.js';
 import { runningIndexOf } from '../../../master/core/tasks/ranges.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
+import type { JobNote, JobRun } from '../../../protocol/stored/job-runs.js';
 import { awaitedJobsOf, inputsFor, isRecurring, predecessorsOf } from '../after.js';
 import { runsSpec, workHashOf } from '../changed-fields.js';
 import { recordEnd } from '../ends.js';
@@ -10,27 +10,15 @@ import type { ControllerEffects } from '../events.js';
 import { addJob, dropJob, removeJob } from '../lifecycle.js';
 import { isNumberName } from '../numbers.js';
 import { announceRun } from '../runs.js';
+import { resumeSchedule } from '../schedule.js';
+import { launchOrderOf, runOrderOf } from '../sequence.js';
 import { amend, type ControllerState, isIdle, type Job, setHeld } from '../state.js';
 import { matchCount } from '../update.js';
-import {
-  addAttempt,
-  type Attempt,
-  attemptsIn,
-  beginMsOfAttempt,
-  evidenceFor,
-  isSince,
-  latestHash,
-  latestRun,
-} from './evidence.js';
-import { type Findings, foundTasks } from './findings.js';
-import { type JobRun, runBeginMs } from './job-run.js';
-import { addLostJob, isOfService } from './lost-jobs.js';
-import { latestBeginMs, misdatedTest } from './misdated.js';
-import type { JobNote } from './notes.js';
-import { beginRunAt, lastLaunchOf, replayAttempts } from './replay.js';
-
-/** A job may change in the registry a moment before another one that was accepted earlier. */
-const WRITE_MARGIN_MS = 1000;
+import { addAttempt, type Attempt, attemptsIn, evidenceFor, latestHash, latestRun } from './evidence.js';
+import { type Findings, foundTasks, isChangedSince } from './findings.js';
+import { addLostJob, begunAt, isOfService } from './lost-jobs.js';
+import { beginRunAt, replayAttempts } from './replay.js';
+import { isFormerJob } from './task-stamp.js';
 
 /** All that have this name, in the order of their launches; also those that still run. */
 export function attemptsOf(findings: Findings, name: string): Attempt[] {
@@ -39,12 +27,12 @@ export function attemptsOf(findings: Findings, name: string): Attempt[] {
   }
 
   const all = [...(findings.evidence.get(name)?.attempts.values() ?? [])];
-  return all.sort((a, b) => launchMsIn(a.id) - launchMsIn(b.id) || a.index - b.index);
+  return all.sort((a, b) => a.sequence - b.sequence || a.index - b.index);
 }
 
-/** A follower runs again after each new result, so it counts only the tasks since the latest of its predecessors. */
-function inputsBeginMs(state: ControllerState, follower: Job): number {
-  let beginMs = 0;
+/** Where the present run begins. A follower runs again after each new result, so its predecessors count, too. */
+function beginOf(state: ControllerState, follower: Job): number {
+  let begin = runOrderOf(state, follower.stored);
   const jobs = new Set([follower]);
   for (const { stored } of jobs) {
     for (const [name, condition] of Object.entries(stored.spec.afterOnce === true ? {} : (stored.spec.after ?? {}))) {
@@ -52,12 +40,12 @@ function inputsBeginMs(state: ControllerState, follower: Job): number {
       // A later job that has taken the name of a predecessor repeats no follower.
       if (other === undefined || condition === 'started' || (other.stored.number ?? 0) > (stored.number ?? 0)) continue;
 
-      beginMs = Math.max(beginMs, runBeginMs(other.stored));
-      for (const instance of other.instances.values()) beginMs = Math.max(beginMs, lastLaunchOf(instance));
+      begin = Math.max(begin, runOrderOf(state, other.stored));
+      for (const instance of other.instances.values()) begin = Math.max(begin, launchOrderOf(state, instance));
       if (other.isHeld) jobs.add(other);
     }
   }
-  return beginMs;
+  return begin;
 }
 
 /** The attempts that the present run of a job can take. One that still runs is adopted with its task instead. */
@@ -71,34 +59,17 @@ export function attemptsOfRun(
 
   const { stored } = job;
   const running = new Set(foundTasks(findings, stored.spec.name).map(({ task }) => runningIndexOf(task).id));
-  const inputsMs = inputsBeginMs(state, job);
-  const hasBegun = (one: Attempt): boolean => isSince(one, runBeginMs(stored)) && launchMsIn(one.id) >= inputsMs;
-  const isKnown = ({ id, index }: Attempt): boolean => lastLaunchOf(job.instances.get(index)) === launchMsIn(id);
+  const begin = beginOf(state, job);
+  const isKnown = ({ sequence, index }: Attempt): boolean =>
+    launchOrderOf(state, job.instances.get(index)) === sequence;
   const isSameWork = ({ labels }: Attempt): boolean =>
     isRecurring(state, stored.spec) || runsSpec(stored.spec, labels ?? []) !== false;
-  return attempts.filter((one) => !running.has(one.id) && (isKnown(one) || (hasBegun(one) && isSameWork(one))));
+  return attempts.filter((one) => !running.has(one.id) && (isKnown(one) || (one.sequence >= begin && isSameWork(one))));
 }
 
-/** Returns the attempts without the ended ones of misdated runs. A job that is in such a run takes their results. */
-export function passOverMisdated(
-  state: ControllerState,
-  findings: Findings,
-  job: Job,
-  attempts: readonly Attempt[],
-  effects: ControllerEffects,
-): Attempt[] {
-  const isMisdated = misdatedTest(state, findings, job);
-  const isPassed = (one: Attempt): boolean => one.end !== null && isMisdated(beginMsOfAttempt(one));
-
-  if (isMisdated(runBeginMs(job.stored))) {
-    replayAttempts(state, job, attemptsOfRun(state, findings, job, attempts.filter(isPassed)), effects);
-  }
-  return attempts.filter((one) => !isPassed(one));
-}
-
-function isLaterRun({ stored }: Job, ownBeginMs: number, { beginMs, number, revision }: JobRun): boolean {
+function isLaterRun(state: ControllerState, { stored }: Job, { sequence, number, revision }: JobRun): boolean {
   const isOther = stored.spec.schedule !== undefined || number !== (stored.number ?? 0) || revision !== stored.revision;
-  return isOther && beginMs !== runBeginMs(stored) && beginMs > ownBeginMs;
+  return isOther && sequence > runOrderOf(state, stored) && !isChangedSince(state.findings, stored);
 }
 
 /** Begins the latest run, if the backup has an earlier one. Returns the job that has the name from then on. */
@@ -110,19 +81,16 @@ export function beginLatestRun(
   attempts: readonly Attempt[],
   effects: ControllerEffects,
 ): Job {
-  const { spec, changedMs, number } = job.stored;
+  const { spec, number } = job.stored;
   const run = latestRun(note, attempts);
-  const ownBeginMs = latestBeginMs(state, findings, job);
-  if (run === null || !isLaterRun(job, ownBeginMs, run)) return job;
+  if (run === null || !isLaterRun(state, job, run)) return job;
 
-  // A change or a run since the restore is the latest, even if a clock that was ahead has dated the evidence later.
-  if (Math.max(changedMs, ownBeginMs) > findings.restoredMs) return job;
-
-  const earlier = attempts.filter((one) => !isSince(one, run.beginMs));
+  const earlier = attempts.filter((one) => one.sequence < run.sequence);
   replayAttempts(state, job, attemptsOfRun(state, findings, job, earlier), effects);
   if (spec.schedule !== undefined) {
     if (isIdle(job)) recordEnd(state, job);
-    beginRunAt(state, job, run.beginMs, run.scheduledMs);
+    beginRunAt(state, job, run);
+    if (!job.awaitsAgents) resumeSchedule(state, job, effects);
     return job;
   }
 
@@ -131,24 +99,31 @@ export function beginLatestRun(
   if (run.number !== number && note === null) removeJob(state, job);
   else dropJob(state, job);
 
-  const later = attempts.filter((one) => isSince(one, run.beginMs));
+  const later = attempts.filter((one) => one.sequence >= run.sequence);
   const next = isSameWork
     ? repeatJob(state, job, run)
-    : addLostJob(state, spec.name, note?.run.beginMs === run.beginMs ? note : null, later);
+    : addLostJob(state, spec.name, note?.run.sequence === run.sequence ? note : null, later);
   announceRun(state, next, run.number === number ? 'run' : 'new-job');
   return next;
 }
 
-function repeatJob(state: ControllerState, { stored, versions }: Job, { number, revision, beginMs, key }: JobRun): Job {
+function repeatJob(state: ControllerState, { stored, versions }: Job, run: JobRun): Job {
+  const { number, revision, sequence, beginMs, key } = run;
   const { spec, id, principal, credential, volumes, outdatedVolumes, version } = stored;
   const kept = defined({ id, principal, credential, volumes, outdatedVolumes, key, number: number || undefined });
-  const job = addJob(state, { spec, ...kept, revision, version: version + 1, createdMs: beginMs, changedMs: beginMs });
+  const job = addJob(state, { spec, ...kept, revision, version: version + 1, ...begunAt(beginMs, sequence) });
 
   job.versions = versions;
   amend(state, job, { inputs: inputsFor(state, spec, stored.inputs, false) });
   setHeld(state, job, predecessorsOf(spec).length > 0);
   matchCount(state, job);
   return job;
+}
+
+/** Whether the backup is later than the last note of a job that it lacks. That job was removed, not lost. */
+function wasStored({ known }: Findings, note: JobNote | null, number: number): boolean {
+  if (note?.leadership === undefined) return isFormerJob(known, { number });
+  return note.after <= (known.leaderships().get(note.leadership) ?? -1);
 }
 
 /** Adds the job of this name if it is this controller's, and runs or was active after the backup. */
@@ -159,17 +134,16 @@ function addIfLost(state: ControllerState, findings: Findings, name: string, eff
   const running = undecided.filter(({ task }) => !isTerminal(task.state));
   const serving = running.flatMap(({ task }) => attemptsIn(task)).filter(isOfService);
   const run = serving.length > 0 ? null : latestRun(evidence.note, all);
-  const note = evidence.note?.run.beginMs === run?.beginMs ? evidence.note : null;
+  const note = evidence.note?.run.sequence === run?.sequence ? evidence.note : null;
   const attempts =
-    serving.length > 0 ? serving : all.filter((one) => !isOfService(one) && isSince(one, run?.beginMs ?? 0));
+    serving.length > 0 ? serving : all.filter((one) => !isOfService(one) && one.sequence >= (run?.sequence ?? 0));
   if ((attempts.at(-1) ?? note)?.principal !== state.principal) return;
 
   if (running.length === 0) {
     // The history alone does not say whether a task was that of a service.
     const isOneTime = run !== null || isNumberName(name) || attempts.some(({ labels }) => labels !== null);
-    const activeMs = attempts.reduce((latest, { startedMs }) => Math.max(latest, startedMs), note?.changedMs ?? 0);
-    const wasRemoved = (evidence.removal?.endedMs ?? -1) >= (run?.beginMs ?? Math.floor(activeMs));
-    if (!isOneTime || evidence.isTaken || wasRemoved || activeMs < findings.backupMs - WRITE_MARGIN_MS) return;
+    const wasRemoved = (evidence.removal?.sequence ?? -1) >= (run?.sequence ?? attempts.at(-1)!.sequence);
+    if (!isOneTime || evidence.isTaken || wasRemoved || wasStored(findings, note, run?.number ?? Number(name))) return;
   }
 
   const ports = running.at(-1)?.task.extras.discovery?.ports?.flatMap((port) => port.name ?? []);

@@ -2,23 +2,22 @@
 import { hasEnded, outcomeOf } from '../../../framework/task/core/outcome.js';
 import type { Task } from '../../../master/core/state.js';
 import { indicesOf } from '../../../master/core/tasks/ranges.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { rangeIdsOf, rangeOf } from '../../../protocol/messages/ranges.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { VolumeUse } from '../../../protocol/messages/volume-use.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
+import { type JobNote, type JobRun, type Labels, type Mark, runIn } from '../../../protocol/stored/job-runs.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
-import { CORRECTION_MS } from '../policies.js';
-import { type JobRun, type Labels, runIn } from './job-run.js';
-import type { JobNote, Mark } from './notes.js';
 import { numberLabelOf, stampIn } from './task-stamp.js';
 
 /** An index has begun with this task. */
 export interface Attempt {
   /** As lists have it, so each index of a range has its own. */
   readonly id: TaskId;
+  readonly sequence: number;
   readonly index: number;
   readonly principal: string | null;
   readonly role: string;
@@ -43,7 +42,7 @@ export interface Evidence {
   /** Those of the run of `note`, in order. */
   marks: Mark[];
   /** The latest job of this name that has left the registry. */
-  removal: { readonly endedMs: number; readonly isDeleted: boolean } | null;
+  removal: { readonly sequence: number; readonly isDeleted: boolean } | null;
   /** Its job has repeated the calls in `note` and `marks`. */
   isReplayed: boolean;
   /** A job has taken this evidence, so it must not return after its removal. */
@@ -51,13 +50,14 @@ export interface Evidence {
 }
 
 export interface AllEvidence {
-  readonly restoredMs: number;
   /** By the name of the job. */
   readonly evidence: Map<string, Evidence>;
   /** Each needs a controller. */
   readonly principals: Set<string | null>;
   /** The highest number that a job may have had. */
   lastNumber: number;
+  /** The highest sequence number that is known from before the restore. */
+  lastSequence: number;
 }
 
 export function evidenceFor({ evidence }: AllEvidence, name: string): Evidence {
@@ -74,9 +74,19 @@ export function evidenceFor({ evidence }: AllEvidence, name: string): Evidence {
   return evidence.get(name)!;
 }
 
-function noteOwner(all: AllEvidence, principal: string | null, number: number): void {
-  all.principals.add(principal);
+function noteNumbers(all: AllEvidence, number: number, ...sequences: number[]): void {
   all.lastNumber = Math.max(all.lastNumber, number);
+  all.lastSequence = Math.max(all.lastSequence, ...sequences);
+}
+
+export function addRemoval(
+  all: AllEvidence,
+  name: string,
+  number: number,
+  removal: NonNullable<Evidence['removal']>,
+): void {
+  evidenceFor(all, name).removal = removal;
+  noteNumbers(all, number, removal.sequence);
 }
 
 /** A master may have called a task lost whose agent knows its real end. */
@@ -87,7 +97,8 @@ function certaintyOf({ end }: Attempt): number {
 
 export function addAttempt(all: AllEvidence, name: string, attempt: Attempt): void {
   const { attempts } = evidenceFor(all, name);
-  noteOwner(all, attempt.principal, stampIn(attempt.labels ?? []).number);
+  all.principals.add(attempt.principal);
+  noteNumbers(all, stampIn(attempt.labels ?? []).number, attempt.sequence, runOfAttempt(attempt)?.sequence ?? 0);
 
   const known = attempts.get(attempt.id);
   if (known === undefined) return void attempts.set(attempt.id, attempt);
@@ -105,18 +116,17 @@ function addVolumeUses({ volumeUses }: Evidence, { run: { number }, specHash, ma
 
 /** REQUIRES: notes come in the order of their writes. */
 export function addNote(all: AllEvidence, note: JobNote): void {
-  const { run, principal, fields, changedMs } = note;
+  const { run, principal, fields, changedMs, changedSequence } = note;
   const evidence = evidenceFor(all, run.outline.name);
-  noteOwner(all, principal, run.number);
+  all.principals.add(principal);
+  noteNumbers(all, run.number, run.sequence, note.after);
   if (note.isOfService === true) return addVolumeUses(evidence, note);
 
   const { note: former } = evidence;
-  // The note of a misdated run (misdated.ts) yields to any that follows it.
-  const isComparable = former !== null && (former.run.scheduledMs ?? 0) < all.restoredMs + CORRECTION_MS;
   // A master that was restored earlier may have noted the state of its backup.
-  if (isComparable && (run.beginMs - former.run.beginMs || changedMs - former.changedMs) < 0) return;
+  if (former !== null && (run.sequence - former.run.sequence || changedSequence - former.changedSequence) < 0) return;
 
-  if (former?.run.beginMs !== run.beginMs) evidence.marks = [];
+  if (former?.run.sequence !== run.sequence) evidence.marks = [];
   evidence.note = note;
   for (const mark of note.marks) {
     if (mark.type !== 'launched') {
@@ -126,7 +136,13 @@ export function addNote(all: AllEvidence, note: JobNote): void {
 
     const { taskId: id, agentId } = mark;
     const place = { id, agentId, index: rangeIdsOf(id)!.first, principal, role: fields.role ?? '*' };
-    addAttempt(all, run.outline.name, { ...place, startedMs: launchMsIn(id), end: null, labels: null });
+    addAttempt(all, run.outline.name, {
+      ...place,
+      sequence: sequenceIn(id),
+      startedMs: changedMs,
+      end: null,
+      labels: null,
+    });
   }
 }
 
@@ -144,6 +160,7 @@ export function attemptsIn(task: Task): Attempt[] {
     const end = namesItsIndices && last?.state === state && hasEnded(last) ? { ...last, taskId: id } : null;
     return {
       id,
+      sequence: sequenceIn(id),
       index: first + offset,
       agentId,
       startedMs,
@@ -159,30 +176,15 @@ export function runOfAttempt({ labels }: Attempt): JobRun | null {
   return labels === null ? null : runIn(labels);
 }
 
-export function endMsOfAttempt({ end }: Attempt): number {
-  return (end?.timestamp ?? Infinity) * 1000;
-}
-
 /** The latest run that a note or a label names; of equal ones, the outline of the latest task. */
 export function latestRun(note: JobNote | null, attempts: readonly Attempt[]): JobRun | null {
   const runs = [note?.run ?? null, ...attempts.map(runOfAttempt)].filter((run) => run !== null);
-  return runs.reduce<JobRun | null>((latest, run) => (run.beginMs >= (latest?.beginMs ?? 0) ? run : latest), null);
-}
-
-/** When the run of a task began; without a label, when the task began. */
-export function beginMsOfAttempt(attempt: Attempt): number {
-  // The times in ids run ahead of the clock while more than one task starts in a millisecond.
-  return runOfAttempt(attempt)?.beginMs ?? Math.min(launchMsIn(attempt.id), attempt.startedMs);
-}
-
-/** Whether a task belongs to the run that began at this time, or to a later one. */
-export function isSince(attempt: Attempt, beginMs: number): boolean {
-  return beginMsOfAttempt(attempt) >= beginMs;
+  return runs.reduce<JobRun | null>((latest, run) => (run.sequence >= (latest?.sequence ?? 0) ? run : latest), null);
 }
 
 /** The `workHashOf` of the latest description; null if no source has it. */
 export function latestHash(note: JobNote | null, attempts: readonly Attempt[]): string | null {
   const labelled = attempts.findLast(({ labels }) => labels !== null);
-  if (note !== null && (labelled === undefined || !isSince(labelled, note.run.beginMs))) return note.specHash;
+  if (note !== null && (labelled === undefined || labelled.sequence < note.run.sequence)) return note.specHash;
   return labelValue(labelled?.labels ?? [], SPEC_HASH_LABEL) ?? null;
 }

@@ -3,12 +3,13 @@
  * (agent-watch.ts). All controllers share it, since a job may have changed its principal.
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobOperation, JobRegistry, StoredJob } from '../../../protocol/stored/jobs.js';
 import type { DeletedJob } from '../../../protocol/stored/late-agents.js';
+import { lastUnstampedOf } from '../../../protocol/stored/migrations/stamps.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
 import { isKnownLaunch, type KnownLaunches, type Stamp, stampIn } from './task-stamp.js';
@@ -36,16 +37,14 @@ export interface FoundTask extends Found {
 }
 
 export interface Findings extends AllEvidence {
+  readonly restoredMs: number;
   /** Tasks with a lower generation in their stamp are from before the restore. It may grow in the grace period. */
   generation: number;
   readonly known: KnownLaunches;
-  /** The backup was made at this time or later. */
+  /** The backup was made at this time or later. It only bounds how much of the history is read. */
   readonly backupMs: number;
-  /**
-   * For the replay of one-time work: ids up to this date are from before the restore, and new ones are later. It is
-   * after `restoredMs` if a clock that was ahead has dated an id.
-   */
-  lastLaunchMs: number;
+  /** Tasks without a stamp are from before the restore up to this sequence number. */
+  readonly lastUnstamped: number;
   /** The numbers that jobs may have got between backup and restore. */
   readonly skipped: { readonly first: number; last: number };
   /** The driver of the controllers is still reading the history. */
@@ -60,7 +59,7 @@ export interface Findings extends AllEvidence {
   isSettled: boolean;
   /** The agents of the backup that no leader has seen since, until their timeout; null before the first list. */
   unreported: readonly AgentId[] | null;
-  /** The registry lacks a change of that list, or of `lastLaunchMs`. */
+  /** The registry lacks a change of that list. */
   isUnstored: boolean;
   /** The jobs that users have deleted (deletions.ts), by name. */
   readonly deleted: Map<string, readonly DeletedJob[]>;
@@ -104,7 +103,8 @@ export function createFindings(registry: JobRegistry, known: KnownLaunches): Fin
     generation,
     known,
     backupMs,
-    lastLaunchMs: Math.max(atMs, lateAgents?.lastLaunchMs ?? 0),
+    lastUnstamped: lastUnstampedOf(registry),
+    lastSequence: [...jobs.values()].reduce((last, { job }) => Math.max(last, job.createdSequence ?? 0), 0),
     skipped: { first, last: 0 },
     isHistoryAwaited: false,
     caughtUp: new Set(),
@@ -132,30 +132,13 @@ export function takeUnstored(findings: Findings | null): JobOperation[] {
   if (findings?.isUnstored !== true) return [];
 
   findings.isUnstored = false;
-  const { unreported, lastLaunchMs, restoredMs } = findings;
-  return [
-    { type: 'SET_UNREPORTED_AGENTS', unreported: [...(unreported ?? [])] },
-    { type: 'SET_LAST_LAUNCH', lastLaunchMs: lastLaunchMs > restoredMs ? lastLaunchMs : 0 },
-  ];
+  return [{ type: 'SET_UNREPORTED_AGENTS', unreported: [...(findings.unreported ?? [])] }];
 }
 
 /** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
 export function ownerIn(id: string): { readonly name: string; readonly index: number } | null {
   const ids = rangeIdsOf(id);
   return ids === null ? null : { name: ids.prefix.slice(0, -1), index: ids.first };
-}
-
-/** Nothing starts during the grace period, so then the result does not depend on the clock of the restore. */
-export function predatesRestore({ isInGrace, lastLaunchMs }: Findings, id: string): boolean {
-  return isInGrace || launchMsIn(id) <= lastLaunchMs;
-}
-
-/** Lets an id that is found during the grace period predate the restore for good. */
-function noteLaunch(findings: Findings, id: string): void {
-  if (!findings.isInGrace || launchMsIn(id) <= findings.lastLaunchMs) return;
-
-  findings.lastLaunchMs = launchMsIn(id);
-  findings.isUnstored = true;
 }
 
 /** Whether a task that no instance has must keep running, because a job may still adopt it. */
@@ -184,10 +167,10 @@ function isOfDeletedJob(findings: Findings, name: string, { id, role, framework,
   return (deleted.get(name) ?? []).some((job) => job.id === stamp.jobId || ownsLostTasks(job));
 }
 
-/** Only the date can place a task of a release that stamped none. */
+/** Nothing starts during the grace period. */
 export function isBeforeRestore(findings: Findings, taskId: string, { leadership, generation }: Stamp): boolean {
-  if (leadership === null) return predatesRestore(findings, taskId);
-  return findings.isInGrace || generation < findings.generation;
+  if (findings.isInGrace) return true;
+  return leadership === null ? sequenceIn(taskId) <= findings.lastUnstamped : generation < findings.generation;
 }
 
 function tasksBeforeRestore(findings: Findings, { tasks }: Agent): Task[] {
@@ -206,7 +189,6 @@ export function collectFindings(findings: Findings, agent: Agent): void {
   for (const task of tasksBeforeRestore(findings, agent)) {
     const { id, framework, role, extras } = task;
     const { name, index } = ownerIn(id)!;
-    noteLaunch(findings, id);
     findings.predating.add(id);
     if (isOfDeletedJob(findings, name, task)) {
       findings.decided.add(id);

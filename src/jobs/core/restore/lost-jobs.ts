@@ -5,12 +5,13 @@
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
 import { MAX_INDICES, parseIndices, printIndices } from '../../../base/index-set.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { SERVICE_LABEL } from '../../../protocol/messages/service-label.js';
 import { HOLDER_LABEL } from '../../../protocol/messages/task-signals.js';
+import type { StoredJob } from '../../../protocol/stored/jobs.js';
+import type { JobNote, JobRun } from '../../../protocol/stored/job-runs.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
 import { checkJob, MAX_COUNT } from '../check-job.js';
@@ -22,8 +23,6 @@ import { amend, type ControllerState, type Job, wantedCount } from '../state.js'
 import { matchCount } from '../update.js';
 import { changeSpec } from '../versions.js';
 import { type Attempt, latestHash, latestRun } from './evidence.js';
-import type { JobRun } from './job-run.js';
-import type { JobNote } from './notes.js';
 import { noteInputsUsed } from './replay.js';
 import { stampIn } from './task-stamp.js';
 
@@ -79,6 +78,14 @@ export function widenLost(state: ControllerState, job: Job, attempts: readonly A
   matchCount(state, job);
 }
 
+/** The fields of a job that was submitted at this time and sequence number, and has not changed. */
+export function begunAt(
+  atMs: number,
+  at: number,
+): Pick<StoredJob, `${'created' | 'changed'}${'Ms' | 'Sequence'}` | 'runSequence'> {
+  return { createdMs: atMs, changedMs: atMs, createdSequence: at, changedSequence: at, runSequence: at };
+}
+
 /** REQUIRES: there is a note or an attempt, and all are of the latest run. `ports`: their names, for a service. */
 export function addLostJob(
   state: ControllerState,
@@ -97,9 +104,8 @@ export function addLostJob(
     : { requeue: false, ...(hasHolders ? { gang: true, firstOnly: true } : {}) };
   const spec = withChanges(withIndices({ ...checkedOutline(name, run), ...fields, labels, ...kind }, attempts), {});
 
-  const createdMs =
-    run?.beginMs ??
-    attempts.reduce((first, { id, startedMs }) => Math.min(first, launchMsIn(id), startedMs), state.nowMs);
+  const createdMs = run?.beginMs ?? attempts.reduce((first, one) => Math.min(first, one.startedMs), state.nowMs);
+  const sequence = run?.sequence ?? attempts.reduce((first, one) => Math.min(first, one.sequence), Infinity);
   const given = run?.number ?? (isNumberName(name) ? Number(name) : 0);
   skipNumbers(state, given);
   const number = given === 0 || state.numbering.isNumberTaken(given) ? takeNumbers(state, numbersOf(spec)) : given;
@@ -111,8 +117,7 @@ export function addLostJob(
     ...owner,
     revision: run?.revision ?? 1,
     version: 1,
-    createdMs,
-    changedMs: createdMs,
+    ...begunAt(createdMs, sequence),
   });
 
   amend(state, job, {});

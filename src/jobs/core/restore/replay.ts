@@ -3,8 +3,8 @@
  * has, so evidence may come twice, and in any order.
  */
 import { outcomeOf } from '../../../framework/task/core/outcome.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { withChanges } from '../../../protocol/live-fields.js';
+import type { JobNote, JobRun, Mark } from '../../../protocol/stored/job-runs.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { allUsed, isRecurring } from '../after.js';
 import { noteAbandonedTask } from '../ended-task.js';
@@ -17,6 +17,7 @@ import { stopJob } from '../lifecycle.js';
 import { isBatch, isLost, isService } from '../policies.js';
 import { announceRun } from '../runs.js';
 import { changeRun, passDueTimes, reopenRun, startRun } from '../schedule.js';
+import { changeOrderOf, launchOrderOf } from '../sequence.js';
 import {
   amend,
   type ControllerState,
@@ -35,24 +36,18 @@ import {
 import { taskEnded } from '../statuses.js';
 import { matchCount } from '../update.js';
 import { killStray, leaveRange } from './adopt-task.js';
-import { type Attempt, endMsOfAttempt, runOfAttempt } from './evidence.js';
-import type { JobNote, Mark } from './notes.js';
+import { type Attempt, runOfAttempt } from './evidence.js';
 import { failWaiting } from './unstartable.js';
 
-/** The number in the id of the present or last task of an instance; 0 if it has had none. */
-export function lastLaunchOf(instance: Instance | undefined): number {
-  const id = instance?.task?.id ?? instance?.ended?.taskId;
-  return id === undefined ? 0 : launchMsIn(id);
-}
-
-/** The ranks of a gang get consecutive numbers in their ids, so this is equal for the tasks of one launch. */
-function gangLaunchOf({ id, index }: Pick<Attempt, 'id' | 'index'>): number {
-  return launchMsIn(id) - index;
+/** The ranks of a gang get consecutive sequence numbers, so this is equal for the tasks of one launch. */
+function gangLaunchOf({ sequence, index }: Attempt): number {
+  return sequence - index;
 }
 
 /** Whether a user has stopped this index or its job after a launch. */
-export function isStoppedSince({ stored, instances }: Job, index: number, launchMs: number): boolean {
-  return (stored.stopped === true || instances.get(index)?.isCancelled === true) && stored.changedMs >= launchMs;
+export function isStoppedSince(state: ControllerState, job: Job, index: number, sequence: number): boolean {
+  const isStopped = job.stored.stopped === true || job.instances.get(index)?.isCancelled === true;
+  return isStopped && changeOrderOf(state, job.stored) >= sequence;
 }
 
 function resumeStopped(state: ControllerState, job: Job): void {
@@ -73,35 +68,35 @@ export function noteInputsUsed(state: ControllerState, job: Job): void {
   if (met.length > 0) amend(state, job, { inputs: allUsed({ ...Object.fromEntries(met), ...inputs }) });
 }
 
-/** Starts the run of a schedule that began at this time. */
+/** Starts this run of a schedule again. */
 export function beginRunAt(
   state: ControllerState,
   job: Job,
-  startedMs: number,
-  scheduledMs: number | null = null,
+  run: Pick<JobRun, 'sequence' | 'beginMs' | 'scheduledMs'>,
 ): void {
   for (const instance of [...job.instances.values()]) removeInstance(state, instance);
   amend(state, job, { stopped: undefined });
-  startRun(state, job, scheduledMs);
-  changeRun(state, job, (run) => ({ ...run, startedMs }));
-  passDueTimes(state, job, startedMs);
+  startRun(state, job, run.scheduledMs ?? null);
+  amend(state, job, { runSequence: run.sequence, runGeneration: undefined });
+  changeRun(state, job, (one) => ({ ...one, startedMs: run.beginMs }));
+  passDueTimes(state, job, run.beginMs);
 }
 
 /** A task with a label is of the last run, which was retried. One without a label begins the next run. */
 function resumeRun(state: ControllerState, job: Job, attempt: Attempt): void {
-  if (runOfAttempt(attempt) !== null && lastRunOf(job) !== undefined) reopenRun(state, job);
-  else beginRunAt(state, job, Math.floor(Math.min(launchMsIn(attempt.id), attempt.startedMs)));
+  const run = runOfAttempt(attempt);
+  if (run !== null && lastRunOf(job) !== undefined) reopenRun(state, job);
+  else beginRunAt(state, job, run ?? { sequence: attempt.sequence, beginMs: Math.floor(attempt.startedMs) });
 }
 
 /** A task proves that nothing kept its job from starting: no stop, no hold, no schedule and no predecessor. */
 function noteJobStarted(state: ControllerState, job: Job, attempt: Attempt): void {
-  const launchMs = launchMsIn(attempt.id);
-  const { spec, stopped, changedMs } = job.stored;
+  const { spec, stopped } = job.stored;
   if (stopped === true) resumeStopped(state, job);
-  const wasReleased = spec.hold === true && !isService(spec) && launchMs > changedMs;
+  const wasReleased = spec.hold === true && !isService(spec) && attempt.sequence > changeOrderOf(state, job.stored);
   if (wasReleased) amend(state, job, { spec: withChanges(spec, { hold: null }) });
   if (isBetweenRuns(job)) resumeRun(state, job, attempt);
-  passDueTimes(state, job, launchMs);
+  passDueTimes(state, job, attempt.startedMs);
   if (!job.isHeld) return;
 
   setHeld(state, job, false);
@@ -112,7 +107,7 @@ function noteJobStarted(state: ControllerState, job: Job, attempt: Attempt): voi
 /** The other ranks were launched with this task, so their earlier tasks and results no longer count. */
 function noteGangLaunched(state: ControllerState, job: Job, attempt: Attempt): void {
   const ranks = (): Instance[] => [...job.instances.values()];
-  const isEarlier = (rank: Instance): boolean => lastLaunchOf(rank) - rank.index < gangLaunchOf(attempt);
+  const isEarlier = (rank: Instance): boolean => launchOrderOf(state, rank) - rank.index < gangLaunchOf(attempt);
   if (job.stored.spec.tasks !== undefined) {
     const known = ranks().every(isEarlier) ? 1 : wantedCount(job);
     fitInstances(state, job, Math.max(known, attempt.index + 1, runOfAttempt(attempt)?.outline.count ?? 0));
@@ -160,26 +155,23 @@ function launchAgain(
   attempt: Attempt,
   effects: ControllerEffects,
 ): LaunchedInstance | null {
-  const { id, index, agentId, end } = attempt;
-  const launchMs = launchMsIn(id);
+  const { id, sequence, index, agentId, end } = attempt;
   const known = job.instances.get(index);
-  if (known !== undefined && end !== null) leaveRange(state, known, launchMs);
+  if (known !== undefined && end !== null) leaveRange(state, known, sequence);
 
-  const lastMs = lastLaunchOf(known);
-  if (launchMs === lastMs && hasTask(known!)) return known;
+  const last = launchOrderOf(state, known);
+  if (sequence === last && hasTask(known!)) return known;
 
   const correctsLoss = known?.ended?.cause === 'lost' && end !== null && outcomeOf(end) !== 'lost';
-  const isNews = launchMs > lastMs || (launchMs === lastMs && correctsLoss);
-  if (!isNews || known?.phase === 'trailing' || isStoppedSince(job, index, launchMs)) return null;
+  const isNews = sequence > last || (sequence === last && correctsLoss);
+  if (!isNews || known?.phase === 'trailing' || isStoppedSince(state, job, index, sequence)) return null;
 
   prepareLaunch(state, job, attempt);
   const instance = job.instances.get(index)!;
   if (instance.task !== null) killStray(state, instance.task.id, instance.task.agentId, effects);
 
-  instance.revision = job.stored.revision;
-  instance.isCancelled = false;
+  Object.assign(instance, { revision: job.stored.revision, generation: undefined, isCancelled: false });
   setPhase(state, instance, 'starting', newTask(state, id, agentId));
-  state.lastNumber = Math.max(state.lastNumber, launchMs);
   state.changedInstances.add(instance);
   if (end === null) state.driver.tasks.set(id, { agentId, lastStatusMs: 0 });
   return state.byTask.get(id)!;
@@ -199,7 +191,7 @@ export function replayAttempts(
     const { index, agentId, hostname, amounts, startedMs, end } = attempt;
     const isOwn =
       isRegular(job, index) ||
-      (spec.tasks !== undefined && gangLaunchOf(attempt) >= lastLaunchOf(job.instances.get(0)));
+      (spec.tasks !== undefined && gangLaunchOf(attempt) >= launchOrderOf(state, job.instances.get(0)));
     const instance = isOwn ? launchAgain(state, job, attempt, effects) : null;
     if (instance === null || end === null) continue;
 
@@ -218,19 +210,19 @@ export function replayAttempts(
 }
 
 /** Stops a job with the time of its real stop. What the stop has killed counts as stopped, not as failed. */
-function stopAgain(state: ControllerState, job: Job, atMs: number): void {
+function stopAgain(state: ControllerState, job: Job, atMs: number, changedSequence: number): void {
   const killed = [...job.instances.values()].filter(
     ({ isCancelled, ended }) => isCancelled && (ended?.endedMs ?? 0) >= Math.floor(atMs),
   );
   for (const instance of killed) if (instance.task === null) resetInstance(state, instance);
 
   stopJob(state, job);
-  amend(state, job, { changedMs: Math.min(atMs, state.nowMs) });
+  amend(state, job, { changedMs: Math.min(atMs, state.nowMs), changedSequence });
 }
 
 /** Repeats the calls of users. REQUIRES: the job has all its tasks, and the note is of its present run. */
 export function replayNote(state: ControllerState, job: Job, note: JobNote, marks: readonly Mark[]): void {
-  const lastMs = [...job.instances.values()].reduce((latest, one) => Math.max(latest, lastLaunchOf(one)), 0);
+  const last = [...job.instances.values()].reduce((latest, one) => Math.max(latest, launchOrderOf(state, one)), 0);
   const isOneTime = !isRecurring(state, job.stored.spec);
   if (job.stored.stopped === true && (note.isStopped || !isOneTime)) return;
   if (job.stored.stopped === true) resumeStopped(state, job);
@@ -240,7 +232,7 @@ export function replayNote(state: ControllerState, job: Job, note: JobNote, mark
     if (mark.type === 'launched') continue;
 
     const indices = mark.indices.filter(
-      (index) => isRegular(job, index) && lastLaunchOf(job.instances.get(index)) <= mark.after,
+      (index) => isRegular(job, index) && launchOrderOf(state, job.instances.get(index)) <= mark.after,
     );
     if (indices.length === 0) continue;
 
@@ -249,8 +241,9 @@ export function replayNote(state: ControllerState, job: Job, note: JobNote, mark
     else if (isLost(job.stored.spec)) failWaiting(state, chosen(job, indices));
   }
 
-  if (note.isStopped && isOneTime && lastMs <= note.after) stopAgain(state, job, note.changedMs);
-  else amend(state, job, { changedMs: Math.min(note.changedMs, state.nowMs) });
+  const { changedMs, changedSequence } = note;
+  if (note.isStopped && isOneTime && last <= note.after) stopAgain(state, job, changedMs, changedSequence);
+  else amend(state, job, { changedMs: Math.min(changedMs, state.nowMs), changedSequence });
 }
 
 /** Without notes, a job counts as stopped if its last tasks were killed. Call it when all agents have reported. */
@@ -260,17 +253,9 @@ export function inferStop(state: ControllerState, job: Job, attempts: readonly A
 
   const isCancelled = (attempt: Attempt): boolean =>
     wasKilled(attempt) && job.instances.get(attempt.index)?.isCancelled === true;
-  const otherMs = attempts.reduce(
-    (latest, one) => (isCancelled(one) ? latest : Math.max(latest, one.startedMs)),
-    changedMs,
-  );
-  const kills = attempts.filter((one) => isCancelled(one) && endMsOfAttempt(one) > otherMs);
-  const byEnd = attempts.toSorted((a, b) => endMsOfAttempt(a) - endMsOfAttempt(b));
-  if (!kills.includes(byEnd.at(-1)!)) return;
-
-  stopAgain(
-    state,
-    job,
-    kills.reduce((first, one) => Math.min(first, endMsOfAttempt(one)), Infinity),
-  );
+  const endMsOf = ({ end }: Attempt): number => (end?.timestamp ?? Infinity) * 1000;
+  const otherMs = attempts.reduce((last, one) => (isCancelled(one) ? last : Math.max(last, one.startedMs)), changedMs);
+  const byEnd = attempts.toSorted((a, b) => endMsOf(a) - endMsOf(b));
+  const kills = byEnd.filter((one) => isCancelled(one) && endMsOf(one) > otherMs);
+  if (kills.includes(byEnd.at(-1)!)) stopAgain(state, job, endMsOf(kills[0]!), attempts.at(-1)!.sequence);
 }

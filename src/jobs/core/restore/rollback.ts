@@ -7,15 +7,14 @@
  * report of its own agent (early-offers.ts).
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
+import type { Labels } from '../../../protocol/stored/job-runs.js';
 import type { ControllerEffects } from '../events.js';
 import { amend, type ControllerState } from '../state.js';
 import { withholdStaleLimit } from '../time-limits.js';
 import { createFindings, type Findings, notePredating, ownerIn, RESTORE_GRACE_MS } from './findings.js';
-import type { Labels } from './job-run.js';
 import { isFormerJob, isKnownLaunch, type KnownLaunches, stampIn } from './task-stamp.js';
 
 /** An agent that does not report its completed tasks gets work after this time. */
@@ -135,15 +134,11 @@ export class RollbackWatch {
       return;
     }
 
-    // The replay of one-time work needs a date after all lost launches. The clock may have been rolled back, too.
-    const atMs = proofs.reduce(
-      (last, { taskId }) => Math.max(last, launchMsIn(taskId)),
-      Math.floor(master.electedMs ?? 0),
-    );
+    const atMs = Math.floor(master.electedMs ?? 0);
     const restore = { atMs, generation: Math.max(generation, atMs) };
     this.findings = createFindings({ ...this.jobs, lastNumber: present.lastNumber(), restore }, present);
     this.takesReports = false;
-    master.reports.ofJobs = completedTasksOf(master).filter(({ id }) => launchMsIn(id) <= atMs);
+    master.reports.ofJobs = completedTasksOf(master);
     for (const agent of master.agents.values()) notePredating(this.findings!, agent);
   }
 }
@@ -154,13 +149,12 @@ export function followRollback(state: ControllerState, effects: ControllerEffect
   if (findings === null || findings === state.findings) return;
 
   state.findings = findings;
-  state.lastNumber = Math.max(state.lastNumber, findings.lastLaunchMs);
   for (const job of state.jobs.values()) {
     job.awaitsAgents = true;
     state.changedDemand.add(job);
-    withholdStaleLimit(state, job);
     // The rollback came before this leader, and so before the changes that it has accepted.
     if (job.isChanged === true) amend(state, job, { generation: findings.generation });
+    withholdStaleLimit(state, job);
   }
   effects.push({ type: 'ListAgents' });
 }

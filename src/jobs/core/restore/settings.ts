@@ -1,12 +1,12 @@
 /** Replays what users have adjusted since the backup: holds, time limits, priorities and the like. */
 import { ADJUSTABLE_FIELDS, type JobChanges, withChanges } from '../../../protocol/live-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
+import type { JobNote } from '../../../protocol/stored/job-runs.js';
 import { changedFields, workHashOf } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
 import { isBatch, isLost } from '../policies.js';
 import { amend, type ControllerState, type Job } from '../state.js';
 import { announceLimit } from '../time-limits.js';
-import type { JobNote } from './notes.js';
 
 const DEFAULTS: JobChanges = Object.fromEntries(ADJUSTABLE_FIELDS.map((field) => [field, null]));
 

@@ -1,16 +1,12 @@
-/** Collects the notes for the history (notes.ts) with each write of the registry. */
+/** Collects the notes for the history (protocol/stored/job-runs.ts) with each write of the registry. */
 import { defined } from '../../../base/defined.js';
 import { ADJUSTABLE_FIELDS, type JobChanges } from '../../../protocol/live-fields.js';
+import type { IndexChange, JobNote, Mark } from '../../../protocol/stored/job-runs.js';
 import { workHashOf } from '../changed-fields.js';
 import { isBatch } from '../policies.js';
+import { nextSequence } from '../sequence.js';
 import { type ControllerState, type Instance, type Job, lastRunOf } from '../state.js';
-import { runOf } from './job-run.js';
-import type { IndexChange, JobNote, Mark } from './notes.js';
-
-/** No task so far has a higher number in its id. A new leader knows only the numbers of the tasks that still run. */
-function latestLaunch({ lastNumber, nowMs }: ControllerState): number {
-  return Math.max(lastNumber, Math.floor(nowMs));
-}
+import { runOf } from './task-stamp.js';
 
 export function addMark({ marks }: ControllerState, job: Job, mark: Mark): void {
   const others = marks.get(job);
@@ -26,8 +22,7 @@ export function noteSoon({ marks }: ControllerState, job: Job): void {
 export function markInstances(state: ControllerState, type: IndexChange, instances: readonly Instance[]): void {
   if (instances.length === 0) return;
 
-  state.lastNumber = latestLaunch(state);
-  addMark(state, instances[0]!.job, { type, indices: instances.map(({ index }) => index), after: state.lastNumber });
+  addMark(state, instances[0]!.job, { type, indices: instances.map(({ index }) => index), after: nextSequence(state) });
 }
 
 function settingsOf(spec: Readonly<Record<string, unknown>>): JobChanges {
@@ -37,8 +32,8 @@ function settingsOf(spec: Readonly<Record<string, unknown>>): JobChanges {
 }
 
 function noteOf(state: ControllerState, job: Job): JobNote {
-  const { principal, marks } = state;
-  const { spec, changedMs, stopped = false } = job.stored;
+  const { principal, leadership, marks } = state;
+  const { spec, changedMs, changedSequence = 0, stopped = false } = job.stored;
   const { role, user, resources, labels } = spec;
   return {
     run: runOf(job.stored),
@@ -48,8 +43,10 @@ function noteOf(state: ControllerState, job: Job): JobNote {
     settings: settingsOf(spec),
     specHash: workHashOf(spec),
     changedMs,
+    changedSequence,
     isStopped: stopped,
-    after: latestLaunch(state),
+    after: nextSequence(state),
+    leadership,
     marks: marks.get(job) ?? [],
   };
 }

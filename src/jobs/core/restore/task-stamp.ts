@@ -1,19 +1,25 @@
 /**
- * Which job and leadership a task comes from. A launch is stored before it is sent, with the id of its leadership. So a
- * stamp that the registry does not know proves that the registry has lost writes.
+ * Which job, run and leadership a task comes from. A launch is stored before it is sent, with the id of its leadership.
+ * So a stamp that the registry does not know proves that the registry has lost writes.
  */
-import { launchNumberIn } from '../../../protocol/launch-time.js';
+import { cached } from '../../../base/cached.js';
+import { defined } from '../../../base/defined.js';
+import type { JobSpec } from '../../../protocol/messages/job.js';
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
-import type { StoredJob } from '../../../protocol/stored/jobs.js';
+import { type JobRun, type Labels, RUN_LABEL, runIn } from '../../../protocol/stored/job-runs.js';
+import { startedRunOf, type StoredJob } from '../../../protocol/stored/jobs.js';
 import { FORMER_LEADERSHIPS, formerJobId } from '../../../protocol/stored/migrations/stamps.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import { isService } from '../policies.js';
-import { type Labels, runIn, runLabelOf } from './job-run.js';
 
 /** `JOB LEADERSHIP GENERATION` */
 const STAMP_LABEL = 'mete.stamp';
 const NUMBER_LABEL = 'mete.number';
 const VERSION_LABEL = 'mete.version';
+
+/** Each task would repeat a longer list. A lost job then lists only the indices that have begun. */
+const MAX_INDICES_LENGTH = 1000;
 
 export interface Stamp {
   readonly jobId: string;
@@ -35,6 +41,27 @@ export interface KnownLaunches {
 export function numberLabelOf(number = 0): Labels[number] {
   return { key: NUMBER_LABEL, value: String(number) };
 }
+
+function outlineOf({ spec, agentCount }: StoredJob): JobSpec {
+  const { name, displayName, gang, firstOnly, duration, chdir, stdout, stderr } = spec;
+  const count = spec.tasks === undefined ? spec.count : agentCount;
+  const indices = (spec.indices ?? '').length > MAX_INDICES_LENGTH ? undefined : spec.indices;
+  return Object.assign(
+    { name },
+    defined({ displayName, count, indices, gang, firstOnly, duration, chdir, stdout, stderr }),
+  );
+}
+
+export function runOf(stored: StoredJob): JobRun {
+  const { number = 0, revision, runSequence: sequence = 0, createdMs, key } = stored;
+  const { startedMs = createdMs, scheduledMs } = startedRunOf(stored) ?? {};
+  const run: JobRun = { number, revision, sequence, beginMs: Math.floor(startedMs), outline: outlineOf(stored) };
+  if (scheduledMs !== undefined) run.scheduledMs = scheduledMs;
+  if (key !== undefined) run.key = key;
+  return run;
+}
+
+const runLabelOf = cached((stored: StoredJob) => ({ key: RUN_LABEL, value: JSON.stringify(runOf(stored)) }));
 
 export function stampLabelsOf(stored: StoredJob): Labels {
   if (!isService(stored.spec)) return [runLabelOf(stored)];
@@ -63,15 +90,15 @@ export function stampIn(labels: Labels = []): Stamp {
 }
 
 /** Whether the registry has given the number of a job to a release that stamped no tasks. */
-export function isFormerJob({ leaderships }: KnownLaunches, { number }: Stamp): boolean {
+export function isFormerJob({ leaderships }: KnownLaunches, { number }: Pick<Stamp, 'number'>): boolean {
   return number <= (leaderships().get(FORMER_LEADERSHIPS) ?? -1);
 }
 
 /** Whether the registry has stored this launch of a job with this name. */
 export function isKnownLaunch(known: KnownLaunches, name: string, taskId: string, stamp: Stamp): boolean {
-  if (stamp.leadership !== null) return launchNumberIn(taskId) <= (known.leaderships().get(stamp.leadership) ?? -1);
+  if (stamp.leadership !== null) return sequenceIn(taskId) <= (known.leaderships().get(stamp.leadership) ?? -1);
 
   const job = known.find(name)?.stored;
   const isOwn = job !== undefined && (job.id === stamp.jobId || stamp.number === 0);
-  return isFormerJob(known, stamp) && launchNumberIn(taskId) <= ((isOwn ? job.formerLaunch : undefined) ?? Infinity);
+  return isFormerJob(known, stamp) && sequenceIn(taskId) <= ((isOwn ? job.formerLaunch : undefined) ?? Infinity);
 }

@@ -8,15 +8,18 @@ import { describeEnd, setPhase } from '../instances.js';
 import { isBatch, isLost, isService } from '../policies.js';
 import { amend, type ControllerState, type Instance, type Job } from '../state.js';
 import { changeSpec } from '../versions.js';
-import { predatesRestore } from './findings.js';
 
 /** Whether the master only says that it does not know a task from before the restore. */
-export function isEndUnknown({ findings }: ControllerState, { job, phase }: Instance, status: TaskStatus): boolean {
+export function isEndUnknown(
+  { findings }: ControllerState,
+  { job, phase, generation }: Instance,
+  status: TaskStatus,
+): boolean {
   if (findings === null || phase === 'stopping' || isService(job.stored.spec)) return false;
   return (
     status.reason === 'REASON_RECONCILIATION' &&
     outcomeOf(status) === 'lost' &&
-    (job.awaitsAgents || predatesRestore(findings, status.taskId))
+    (job.awaitsAgents || generation !== findings.generation)
   );
 }
 

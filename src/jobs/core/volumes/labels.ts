@@ -2,8 +2,8 @@
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { StoredJob } from '../../../protocol/stored/jobs.js';
+import type { Labels } from '../../../protocol/stored/job-runs.js';
 import { programHashOf, runsSpec } from '../changed-fields.js';
-import type { Labels } from '../restore/job-run.js';
 
 const PROGRAM_LABEL = 'mete.program';
 /** The volumes of the same index that a user has given up or has not chosen. */

@@ -2,7 +2,6 @@
  * Compares the tasks and executors that a reregistering agent reports with the master's records. The master adds any
  * that it does not know, and removes or reconciles any that the agent does not report.
  */
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { hasUnacknowledgedStarts, isStart } from '../../../protocol/messages/unacknowledged-starts.js';
@@ -101,9 +100,6 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // For a job's task, read the launch time from the task id, where a master has encoded it. Users' programs compare
-  // this time with the job's creation time, so both should come from a master's clock and not from the agent's.
-  if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
   task.endedMs = plausible(endedMs);

@@ -102,7 +102,6 @@ function recordOf(
     extras,
     startedMs,
     endedMs: null,
-    launchedMs: null,
     origin: 'launched',
     state,
     statuses: NO_STATUSES,

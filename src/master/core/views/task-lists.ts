@@ -82,7 +82,7 @@ function viewListed(state: MasterState, task: Task, messageLength: number): Spar
     ...(task.framework.info.runsJobs === true ? { of_job: true } : {}),
     ...agentAddress(state, task.agentId),
     ...viewExit(exitOf(last?.state === task.state ? last : { state: task.state })),
-    launched: (task.launchedMs ?? task.startedMs) / 1000,
+    launched: task.startedMs / 1000,
   };
 }
 

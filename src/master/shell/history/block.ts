@@ -11,7 +11,6 @@
  * A block depends on no other, so a corrupted one costs only its own records.
  */
 import { crc32 } from 'node:zlib';
-import { launchMsIn } from '../../../protocol/launch-time.js';
 import { type CommandExit, NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import { migrateExit, migrateOwner } from '../../../protocol/stored/migrations/history.js';
@@ -33,11 +32,10 @@ const PORTION = 512;
 const LOST = 1;
 const GAPS = 2;
 
-/** Flags of rows only. */
+/** Flags of rows only. Releases until 0.7.0 also set 32, which is ignored. */
 const HAS_EXIT_CODE = 4;
 const HAS_SIGNAL = 8;
 const HAS_NO_EXIT = 16;
-const STARTS_AT_LAUNCH = 32;
 
 function exitFlags({ exitCode, signal }: CommandExit): number {
   const value = signal ?? exitCode;
@@ -46,8 +44,8 @@ function exitFlags({ exitCode, signal }: CommandExit): number {
   return (value << 8) | (signal === undefined ? HAS_EXIT_CODE : HAS_SIGNAL);
 }
 
-function rowFlags({ isLost, exit, launchedMs, startMs }: HistoryRecord): number {
-  return (isLost ? LOST : 0) | exitFlags(exit) | (launchedMs === startMs ? STARTS_AT_LAUNCH : 0);
+function rowFlags({ isLost, exit }: HistoryRecord): number {
+  return (isLost ? LOST : 0) | exitFlags(exit);
 }
 
 interface Tables {
@@ -334,11 +332,6 @@ class Cursor implements HistoryRecord {
     if ((flags & HAS_SIGNAL) !== 0) return { signal: flags >> 8 };
     if ((flags & HAS_NO_EXIT) !== 0) return NO_EXIT;
     return migrateExit(this.state, this.message);
-  }
-
-  get launchedMs(): number {
-    const isInId = (this.word(36) & STARTS_AT_LAUNCH) === 0 && this.owner.runsJobs === true;
-    return isInId ? launchMsIn(this.id) : this.startMs;
   }
 
   get id(): string {

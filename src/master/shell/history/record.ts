@@ -44,8 +44,6 @@ export interface HistoryRecord {
   readonly reason: string;
   readonly message: string;
   readonly exit: CommandExit;
-  /** `startMs`, unless an agent has reported this task of a job (`Task.launchedMs`). */
-  readonly launchedMs: number;
   /** Tasks that ended with it: 0 if it continues the record of a lost task. */
   readonly tasks: number;
   /** A master decided that the task had ended. Its agent may report otherwise. */
@@ -168,7 +166,6 @@ export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord
     reason: isSick ? 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' : (status?.reason ?? ''),
     message: cut(status?.message ?? '', MESSAGE_LENGTH),
     exit: exitOf(status ?? { state }),
-    launchedMs: task.launchedMs ?? startedMs,
     tasks: 1,
     isLost: last?.source === 'SOURCE_MASTER',
   };
@@ -186,8 +183,8 @@ export function detached(text: string): string {
 
 /** A record that stays valid after its block has been read. */
 export function copyOf(record: HistoryRecord): HistoryRecord {
-  const { owner, agent, amounts, startMs, endMs, state, reason, message, exit, launchedMs, tasks, isLost } = record;
+  const { owner, agent, amounts, startMs, endMs, state, reason, message, exit, tasks, isLost } = record;
   const id = detached(record.id);
   const name = detached(record.name);
-  return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, exit, launchedMs, tasks, isLost };
+  return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, exit, tasks, isLost };
 }

@@ -154,6 +154,6 @@ export function viewRecord(record: HistoryRecord, query: Query): HistoryTaskJson
     ),
     ...(record.tasks === 0 ? { continued: true } : {}),
     ...viewExit(record.exit),
-    launched: record.launchedMs / 1000,
+    launched: record.startMs / 1000,
   };
 }

@@ -86,7 +86,7 @@ export class Totals {
     for (const { totals } of this.byText.values()) {
       for (const { owner, state, startMs, endMs, tasks, usage } of totals.values()) {
         const amounts = new Map([...usage.total()].map(([name, sum]) => [name, sum / (endMs - startMs)]));
-        yield { ...common, owner, state, startMs, launchedMs: startMs, endMs, tasks, amounts };
+        yield { ...common, owner, state, startMs, endMs, tasks, amounts };
       }
     }
   }

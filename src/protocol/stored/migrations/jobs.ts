@@ -15,7 +15,7 @@ import {
   type StoredJob,
 } from '../jobs.js';
 import type { Registry } from '../registry.js';
-import { formerLeaderships, stampFields } from './stamps.js';
+import { formerLeaderships, stampFields, withLaunchTimes } from './stamps.js';
 
 const FAILED_WITH = /^it was stopped with its gang, since instance (\d+) /;
 
@@ -85,7 +85,7 @@ export function migrateJobs(whole: Registry): JobOperation[] {
     if (Object.keys(fields).length > 0) operations.push({ type: 'SET_JOB', job: { ...entry.job, ...fields } });
 
     const instances = [...entry.instances.values()]
-      .map(withEnd)
+      .map((one) => withEnd(entry.job.id === undefined ? withLaunchTimes(one) : one))
       .filter((one) => one !== entry.instances.get(one.index));
     if (instances.length > 0) operations.push({ type: 'SET_INSTANCES', name, instances, removed: [] });
   }

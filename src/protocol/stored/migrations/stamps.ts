@@ -1,16 +1,29 @@
 /**
- * Until 0.7.0, jobs had no ids, and tasks and volumes had no stamps. Only the time in their ids says where they belong.
- * The migration reads it once, and uses neither clock nor randomness, so the same data always gives the same result.
+ * Until 0.7.0, jobs had no ids, tasks and volumes had no stamps, and times served as sequence numbers. Only these times
+ * say where such data belongs. The migration uses neither clock nor randomness, so the same data gives the same result.
  */
-import { launchMsIn } from '../../launch-time.js';
-import type { JobEntry, JobOperation, StoredJob } from '../jobs.js';
+import { sequenceIn } from '../../task-sequence.js';
+import {
+  type JobEntry,
+  type JobOperation,
+  type JobRegistry,
+  startedRunOf,
+  type StoredInstance,
+  type StoredJob,
+} from '../jobs.js';
 import type { Registry } from '../registry.js';
+import { formerSequence } from './sequences.js';
 
 /** Stands for all leaderships without an id. In place of a launch, the registry has their highest job number. */
 export const FORMER_LEADERSHIPS = 'former';
 
 /** The years 2020 to 2029. */
 const FORMER_LAUNCHES = { fromMs: 1_577_836_800_000, untilMs: 1_893_456_000_000 };
+
+/** The sequence number of a launch was its time in milliseconds, or a little more. */
+function launchMsIn(taskId: string): number {
+  return sequenceIn(taskId);
+}
 
 /** Tasks without a stamp name the number of their job, so they give the same id. */
 export function formerJobId(number = 0): string {
@@ -23,7 +36,7 @@ export function isFormerVolumeId(id: string): boolean {
 }
 
 function lastLaunchOf({ job, instances }: JobEntry): number {
-  let last = Math.floor(job.changedMs);
+  let last = formerSequence(job.changedMs);
   for (const { taskId = '', ended } of instances.values()) {
     last = Math.max(last, launchMsIn(taskId), launchMsIn(ended?.taskId ?? ''));
   }
@@ -49,9 +62,28 @@ export function stampFields(entry: JobEntry, registry: Registry): Partial<Stored
   const outdatedVolumes = outdatedVolumesOf(entry.job, registry);
   return {
     id: formerJobId(entry.job.number),
+    createdSequence: formerSequence(entry.job.createdMs),
+    changedSequence: formerSequence(entry.job.changedMs),
+    runSequence: formerSequence(startedRunOf(entry.job)?.startedMs ?? entry.job.createdMs),
     ...(registry.jobs.restore === undefined ? { formerLaunch: lastLaunchOf(entry) } : {}),
     ...(outdatedVolumes.length === 0 ? {} : { outdatedVolumes }),
   };
+}
+
+/** REQUIRES: the job of the instance has no id. */
+export function withLaunchTimes(instance: StoredInstance): StoredInstance {
+  const { taskId, silent } = instance;
+  const timed = taskId === undefined ? instance : { ...instance, launchedMs: launchMsIn(taskId) };
+  return silent === undefined ? timed : { ...timed, silent: { ...silent, launchedMs: launchMsIn(silent.taskId) } };
+}
+
+/**
+ * Tasks without a stamp are from before the last restore up to this sequence number. Only after a restore that a former
+ * release has finished can there be later ones.
+ */
+export function lastUnstampedOf({ restore, lateAgents }: JobRegistry): number {
+  if (restore?.settled !== true || restore.generation !== undefined) return Infinity;
+  return formerSequence(Math.max(restore.atMs, lateAgents?.lastLaunchMs ?? 0));
 }
 
 export function formerLeaderships({ jobs: { restore, lastNumber, jobs } }: Registry): JobOperation[] {

@@ -57,14 +57,12 @@ test('a file that is cut or changed at any byte loses only that block', () => {
   }
 });
 
-test('keeps exits and launch times, whatever the messages say', () => {
-  const launchedMs = MONDAY + 7;
+test('keeps exits, whatever the messages say', () => {
   const failed = { state: 'TASK_FAILED', message: 'Command exited with status 9' } as const;
   const records = [
     record('a', { ...failed, exit: { exitCode: 255 } }),
     record('b', { ...failed, exit: { signal: 15 }, isLost: true }),
     record('c', { ...failed, exit: {} }),
-    record(`web.0.${launchedMs.toString(36)}`, { owner: owner('web', { runsJobs: true }), launchedMs }),
     record('web.1.zzz', { owner: owner('web', { runsJobs: true }) }),
   ];
   assert.deepEqual(read(bytesOf(records)), records);

@@ -36,7 +36,7 @@ const USUAL = {
 
 /** A task with 1 cpu and 1 GB in the first hour of Monday. */
 export function record(id: string, more: Partial<HistoryRecord> = {}): HistoryRecord {
-  return { ...USUAL, id, name: id, startMs: MONDAY, launchedMs: more.startMs ?? MONDAY, endMs: MONDAY + HOUR, ...more };
+  return { ...USUAL, id, name: id, startMs: MONDAY, endMs: MONDAY + HOUR, ...more };
 }
 
 /** Removed at exit, when no master writes to it any more. */

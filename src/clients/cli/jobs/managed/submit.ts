@@ -4,7 +4,7 @@ import { invalid, MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
 import type { AgentAccess } from '../../../../framework/task/shell/agent-reader.js';
-import { hasEnded } from '../../../columns/jobs.js';
+import { hasEnded, tasksSince } from '../../../columns/jobs.js';
 import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
@@ -181,7 +181,8 @@ export async function submitJob(
   { arrayOutput = 'pieces', onSuccess }: FollowOptions = {},
 ): Promise<number> {
   const summary = await createOrUpdate(request, await withPredecessors(request, spec), context);
-  const { name, count, service, schedule, changed } = summary;
+  const { name, count, service, schedule } = summary;
+  const since = tasksSince(summary, 'changed');
   printWarning(summary, context);
   if (detach || service || schedule !== null) {
     context.out(name);
@@ -196,7 +197,7 @@ export async function submitJob(
       onJob: progressPrinter(request, context),
     };
     try {
-      const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
+      const code = await followJob({ request, access, job, since, streams, signal, ...printing }, context);
       if (code === ExitCode.OK) await onSuccess?.(await readJob(request, name));
       return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
     } catch (error) {

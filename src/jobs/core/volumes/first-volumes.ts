@@ -3,7 +3,7 @@
  * the backup: they may have its data. The indices that have their volumes start as usual.
  */
 import { type ControllerState, hostOf, type Job, volumeOf } from '../state.js';
-import { listOf } from './unadopted.js';
+import { listOf } from '../restore/unadopted.js';
 
 export function withholdsVolumes({ findings }: ControllerState, { stored, awaitedVolume }: Job): boolean {
   const awaitsAgents = findings !== null && findings.unreported?.length !== 0;
