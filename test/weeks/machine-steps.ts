@@ -81,9 +81,9 @@ const changeMachine: Action = async (world, random) => {
 };
 
 /** Gives the next server of a machine a clock that is a day off. Returns a function that corrects it, as NTP does. */
-function skewClock(machine: Machine, random: Random): () => void {
+function skewClock(machine: Machine, offset: string): () => void {
   const file = `${machine.directory}.clock`;
-  writeFileSync(file, random.pick(['-1d', '+1d']));
+  writeFileSync(file, offset);
   machine.env = {
     LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], { encoding: 'utf8' }).trim(),
     FAKETIME_TIMESTAMP_FILE: file,
@@ -99,12 +99,13 @@ function skewClock(machine: Machine, random: Random): () => void {
   };
 }
 
-const wrongClock: Action = async (world, random) => {
+/** The leader starts with a clock that is off by this time, and is then corrected. */
+export async function leadWithWrongClock(world: World, offset: '-1d' | '+1d'): Promise<void> {
   const { cluster, client, judge, model } = world;
 
   await stopMasters(world, 'SIGTERM');
   model.promised = null;
-  const correct = skewClock(cluster.masters[0]!, random);
+  const correct = skewClock(cluster.masters[0]!, offset);
   await startLeader(world);
   correct();
 
@@ -112,6 +113,8 @@ const wrongClock: Action = async (world, random) => {
     const seconds = Math.round((await client.read(OPERATOR, '/overview')).now - Date.now() / 1000);
     return Math.abs(seconds) < CLOCK_TOLERANCE_SECONDS ? null : `the leader misdates its records by ${seconds} s`;
   });
-};
+}
+
+const wrongClock: Action = (world, random) => leadWithWrongClock(world, random.pick(['-1d', '+1d'] as const));
 
 export const MACHINE_STEPS = { clone, 'change-machine': changeMachine, 'wrong-clock': wrongClock };

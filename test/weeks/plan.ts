@@ -20,7 +20,7 @@ const MACHINE_KINDS = ['cut-agent', 'cut-most', 'cut-leader', 'clone', 'change-m
 export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS, ...MACHINE_KINDS];
 
 /** They take long, so they have plays of their own, and are not among the pairs. */
-export const VOLUME_KINDS = ['keep-volumes', 'foreign-agent', 'two-volumes'] as const;
+export const VOLUME_KINDS = ['keep-volumes', 'foreign-agent', 'two-volumes', 'reuse-name'] as const;
 
 /** Variants in which machines do not return. No step can follow one. */
 export const FINAL_KINDS = [
@@ -128,10 +128,15 @@ export function ignorancePlan(seed: number): Step[][] {
   ]);
 }
 
-/** Volumes that are made under a wrong clock meet a foreign agent, a reused name, a restore and a lost registry. */
+/**
+ * Volumes that are made under a wrong clock meet a foreign agent, a reused name, a restore and a lost registry.
+ * One-time work meets wrong clocks and restores in a second play.
+ */
 export function volumePlan(seed: number): Step[][] {
   const kinds: Kind[] = ['backup', 'wrong-clock', 'deploy', 'foreign-agent', 'keep-volumes', 'restore', 'two-volumes'];
-  return [withSeeds(new Random(seed), kinds)];
+  const oneTime: Kind[] = ['reuse-name', 'chain', 'backup', 'wrong-clock', 'requeue', 'cancel', 'array', 'restore'];
+  const random = new Random(seed);
+  return [withSeeds(random, kinds), withSeeds(random, oneTime)];
 }
 
 /** Two plays for each final step: the odd seed loses the machine of PostgreSQL, and the even one spares it. */

@@ -1,16 +1,21 @@
-/** Steps that put a second volume beside those of the database: a kept one, one of another cluster, or an empty one. */
+/**
+ * Steps that give one name to two things: a second volume beside those of the database, which is a kept one, one of
+ * another cluster, or an empty one; and a second one-time job.
+ */
 import { OPERATOR, ROLE, TEAM } from './access.js';
 import type { Machine } from './cluster.js';
 import { awaitListed, loseJobs } from './ignorance-steps.js';
-import { DB, SERVICES } from './model.js';
+import { leadWithWrongClock } from './machine-steps.js';
+import { type Batch, DB, MARK, SERVICES } from './model.js';
 import { cut } from './network-steps.js';
+import { backup, OPERATOR_STEPS } from './operator-steps.js';
 import type { VOLUME_KINDS } from './plan.js';
-import { applying, serviceJob, VOLUME } from './project.js';
+import { applying, batchJob, serviceJob, VOLUME } from './project.js';
 import type { Random } from './random.js';
 import { leaderProblem, registered } from './servers.js';
 import { applyServices, SERVICE_STEPS } from './service-steps.js';
 import { settle } from './settle.js';
-import { type Action, succeed, type World } from './world.js';
+import { type Action, expectStatus, succeed, type World } from './world.js';
 
 async function runServices(world: World, random: Random): Promise<void> {
   await SERVICE_STEPS['apply-again'](world, random);
@@ -117,8 +122,34 @@ const twoVolumes: Action = async (world, random) => {
   }
 };
 
+/** A job fails under a clock that is ahead. Other work takes its name under one that is behind, and a restore loses it. */
+const reuseName: Action = async (world, random) => {
+  const { model, client, judge } = world;
+  const [name, owner] = [`${MARK}-reused-${model.batches.size}`, random.pick(TEAM)];
+
+  async function run(offset: '-1d' | '+1d', statuses: readonly number[]): Promise<void> {
+    await leadWithWrongClock(world, offset);
+    const batch: Batch = { name, owner, statuses };
+    for (const one of model.runs) if (one.job === name) one.isRequeued = true;
+    model.batches.set(name, batch);
+    await succeed(world, owner, applying(world, [batchJob(world, batch)]));
+    await settle(world);
+  }
+
+  await run('+1d', [3, 0, 0]);
+  world.backups.length = 0;
+  await backup(world, random);
+  await run('-1d', [0, 0]);
+  await OPERATOR_STEPS.restore(world, random);
+
+  await expectStatus(world, owner, ['wait', name], 0);
+  const { stdout, summary } = await client.mete(owner, ['logs', name]);
+  judge.check('lookup', stdout.match(/output of/g)?.length === 2, `${name} has two indices, but ${summary}`);
+};
+
 export const VOLUME_STEPS: Record<(typeof VOLUME_KINDS)[number], Action> = {
   'keep-volumes': keepVolumes,
   'foreign-agent': foreignAgent,
   'two-volumes': twoVolumes,
+  'reuse-name': reuseName,
 };
