@@ -5,7 +5,7 @@ import type { CommandExit } from '../../../../src/protocol/messages/command-exit
 import fc from '../../../property.js';
 import { Block, blocksIn, BlockWriter } from '../../../../src/master/shell/history/block.js';
 import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
-import { MONDAY, owner, record } from './fixtures.js';
+import { owner, record } from './fixtures.js';
 
 const writer = new BlockWriter(2 ** 20);
 

@@ -75,7 +75,7 @@ async function checkVolumes(
   jobs: readonly JobView[],
   areStopped: boolean,
 ): Promise<DoomedVolume[]> {
-  const volumes = jobs.flatMap(({ name, volumes = [] }) => volumes.map((volume) => ({ ...volume, job: name })));
+  const volumes = jobs.flatMap(({ name, volumes: own = [] }) => own.map((volume) => ({ ...volume, job: name })));
   const agents = volumes.length === 0 ? [] : await readKnownAgents(request);
   return volumes.flatMap((volume) => {
     const { id, agent_id: agentId } = volume;
