@@ -59,9 +59,14 @@ export const runIn = cached((labels: Labels): JobRun | null => {
 /** `unstartable`: a restore has failed them, because their description is lost. */
 export type IndexChange = 'cancelled' | 'requeued' | 'unstartable';
 
-/** `after` is the latest sequence number before it. */
+/** `after` is the latest sequence number before it. `killed` has the tasks that the change ends. */
 export type Mark =
-  | { readonly type: IndexChange; readonly indices: readonly number[]; readonly after: number }
+  | {
+      readonly type: IndexChange;
+      readonly indices: readonly number[];
+      readonly after: number;
+      readonly killed?: readonly TaskId[];
+    }
   | { readonly type: 'launched'; readonly taskId: TaskId; readonly agentId: AgentId };
 
 export interface JobNote {

@@ -83,6 +83,12 @@ test('whatever users did since the backup, a restore leads to the same runs and 
   await fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? 40) });
 });
 
+test('an index that was requeued while it ran does not get its retries back by a restore', () => {
+  const spec = { ...ARRAY, labels: ends('fail', 4000), retries: 1 };
+  const play: Play = { spec, steps: [4700, 1300, { type: 'REQUEUE', name: 'work' }], backupAt: 0, afterOnce: false };
+  assert.deepEqual(outcomeOf(play, 'restore'), outcomeOf(play, 'failover'));
+});
+
 for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {
   test(`${kind} that was stopped while it ran stays stopped, although the history is lost`, () => {
     const on = cluster();

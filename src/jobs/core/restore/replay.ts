@@ -186,6 +186,8 @@ export function replayAttempts(
 ): void {
   const { spec } = job.stored;
   const endedGangs = new Set(spec.gang === true ? attempts.filter((one) => endsGang(job, one)).map(gangLaunchOf) : []);
+  const { marks = [] } = state.findings?.evidence.get(spec.name) ?? {};
+  const requeued = new Set(marks.flatMap((mark) => (mark.type === 'requeued' ? (mark.killed ?? []) : [])));
 
   for (const attempt of attempts) {
     const { index, agentId, hostname, amounts, startedMs, end } = attempt;
@@ -203,7 +205,8 @@ export function replayAttempts(
 
     // Without a later task or a mark, nothing says that a user has wanted it to run again.
     const isUnexplained = wasKilled(attempt) && instance.phase !== 'stopping';
-    if (isUnexplained && endedGangs.has(gangLaunchOf(attempt))) setPhase(state, instance, 'stopping', task);
+    const isPlanned = requeued.has(attempt.id) || endedGangs.has(gangLaunchOf(attempt));
+    if (isUnexplained && isPlanned) setPhase(state, instance, 'stopping', task);
     else if (isUnexplained) instance.isCancelled = true;
     taskEnded(state, instance, task, end, effects);
   }

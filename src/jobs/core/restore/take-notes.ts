@@ -22,7 +22,8 @@ export function noteSoon({ marks }: ControllerState, job: Job): void {
 export function markInstances(state: ControllerState, type: IndexChange, instances: readonly Instance[]): void {
   if (instances.length === 0) return;
 
-  addMark(state, instances[0]!.job, { type, indices: instances.map(({ index }) => index), after: nextSequence(state) });
+  const [indices, killed] = [instances.map(({ index }) => index), instances.flatMap(({ task }) => task?.id ?? [])];
+  addMark(state, instances[0]!.job, { type, indices, after: nextSequence(state), killed });
 }
 
 function settingsOf(spec: Readonly<Record<string, unknown>>): JobChanges {
