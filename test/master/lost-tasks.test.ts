@@ -57,7 +57,10 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     again.update(framework.id, again.status('t', 'TASK_KILLED'));
     assert.deepEqual(states(), []);
     assert.equal(again.takeOne('STATUS_UPDATE_ACKNOWLEDGEMENT').taskId, 't');
-    assert.deepEqual([...world.state.frameworks.get(framework.id)!.tasks.keys()], ['retry']);
+    assert.deepEqual(
+      Array.from(world.state.frameworks.get(framework.id)!.tasks.values(), ({ id }) => id),
+      ['retry'],
+    );
   });
 
   test(`a framework that never retries gets the result of a lost task whose agent was ${name}`, () => {

@@ -71,6 +71,7 @@ export function createMaster(config: MasterConfig): MasterState {
     quotas: new Map(),
     maintenance: noMaintenance(),
     sendsFastForms: false,
+    hashSeed: 0,
     changes: null,
     endedTasks: null,
     reports: { unrequested: new Set(), requested: new Set(), received: new Map(), ofJobs: null, isTimerSet: false },

@@ -37,6 +37,7 @@ import type { PreemptionState } from './preemption/records.js';
 import type { AgentList, Listed } from './agents/agent-list.js';
 import type { FrameworkOffers, Positioned } from './offers/framework-offers.js';
 import type { Numbered, NumberedOffers } from './offers/numbered-offers.js';
+import type { TaskTable } from './tasks/task-table.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
 import type { Claimants } from './agents/claimants.js';
 import type { AgentIdentity } from '../../protocol/stored/agent-identity.js';
@@ -86,7 +87,7 @@ export interface Framework {
    */
   isPresumedCompleted: boolean;
   /** The framework's tasks by id. No id is in both `tasks` and `unreachableTasks`. */
-  readonly tasks: Map<TaskId, Task>;
+  readonly tasks: TaskTable<Task>;
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
   readonly losses: Losses;
@@ -468,6 +469,8 @@ export interface MasterState {
    * (src/protocol/codec/columns.ts), and offers with a cache (src/protocol/schema/cached-fields.ts).
    */
   sendsFastForms: boolean;
+  /** The seed of the tables of tasks (tasks/task-table.ts). The shell sets a secret one. */
+  hashSeed: number;
   /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
   /** Ended tasks that the shell (the I/O layer) has yet to write to the task history; null if the history is off. */

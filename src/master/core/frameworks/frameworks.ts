@@ -15,6 +15,7 @@ import { isTerminal } from '../../../protocol/messages/task.js';
 import { quantitiesFromRecord } from '../../../resources/quantities.js';
 import { frameworkAdded, frameworkRemoved } from '../changes.js';
 import { createFrameworkCounters } from '../counters.js';
+import { TaskTable } from '../tasks/task-table.js';
 import type { MasterEffect } from '../events.js';
 import { dropKeptMessages, forwardKeptMessages } from '../tasks/executor-messages.js';
 import { removeExecutor } from '../tasks/executors.js';
@@ -102,7 +103,7 @@ export function newFramework(
     reregisteredMs: state.nowMs,
     unregisteredMs: null,
     isPresumedCompleted: false,
-    tasks: new Map(),
+    tasks: new TaskTable(state.hashSeed),
     unreachableTasks: new Map(),
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
     losses: { accepts: 0, reported: new Map(), returned: new Set(), writtenOff: new Set() },

@@ -67,10 +67,10 @@ export function launchEqual(
   let at = from;
   for (; at < end; at++) {
     const { taskId, name } = tasks[at]!;
-    if (validateId(taskId) !== null || framework.tasks.has(taskId)) break;
+    if (validateId(taskId) !== null) break;
     if (framework.unreachableTasks.size > 0 && framework.unreachableTasks.has(taskId)) break;
     const task = taskLike(like, taskId, name);
-    framework.tasks.set(taskId, task);
+    if (!framework.tasks.add(task)) break;
     agent.tasks.add(task);
     taskAdded(state, task);
 

@@ -128,7 +128,7 @@ export function taskLike(like: Task, taskId: Task['id'], name: string): Task {
 export function addTask(master: MasterState, source: TaskSource, placement: TaskPlacement, state: TaskState): Task {
   const { framework, agent } = placement;
   const task = newTask(source, placement, state, master.nowMs);
-  framework.tasks.set(task.id, task);
+  framework.tasks.add(task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
@@ -284,7 +284,7 @@ export function restoreTask(task: Task, agent: Agent): void {
   task.updateState = null;
   clearUpdateUuid(task);
   agent.tasks.add(task);
-  framework.tasks.set(task.id, task);
+  framework.tasks.add(task);
   framework.counters.live[task.state]++;
 }
 
