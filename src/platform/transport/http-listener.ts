@@ -332,7 +332,7 @@ function linkOpener(
     const wire = wsWire(ws, socket, peer);
     const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end), onAdmitted });
     if (onAdmitted !== undefined) limitUnauthenticated(socket, link, limits.maxUnauthenticatedBytes);
-    wireUp(ws, socket, link, limits);
+    wireUp(ws, socket, link, limits, false);
     watch.add(link);
     link.accept(onLink);
   };

@@ -164,7 +164,7 @@ function attempt(
       const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end) });
       link.attach(handlers);
       watch.add(link);
-      wireUp(ws, socket, link, limits);
+      wireUp(ws, socket, link, limits, true);
       ws.pause(); // the caller gets the connection before its handlers are called
       setImmediate(() => ws.resume());
       resolve(link);

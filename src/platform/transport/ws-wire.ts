@@ -17,6 +17,7 @@ import { CLOSE } from './close-reason.js';
 import { remoteOf } from './exchange-text.js';
 import type { LinkEnd, Wire } from './link-end.js';
 import { type TransportLimits, VERSION_HEADER } from './transport.js';
+import { KEY_BYTES, LENGTH_FOLLOWS, MASKED, takeWholeFrames, WHOLE_BINARY } from './whole-frames.js';
 
 /** Frames over the limit by up to this size are still read, so that the close can have a reason. */
 export const FRAME_SLACK_BYTES = 2 ** 20;
@@ -29,11 +30,6 @@ const PONG_BYTES = 64 * 1024;
 
 const NO_DATA = Buffer.alloc(0);
 
-/** First byte of a binary frame that is a whole message (RFC 6455, 5.2). */
-const WHOLE_BINARY = 0x82;
-const MASKED = 0x80;
-const KEY_BYTES = 4;
-
 /** Frames up to this size are copied behind their header: one write costs more than the copy. */
 const COPIED_BYTES = 16 * 1024;
 
@@ -43,13 +39,13 @@ const COPIED_BYTES = 16 * 1024;
  */
 function writeFrame(socket: Socket, frame: Uint8Array, isClient: boolean): void {
   const { length } = frame;
-  const lengthBytes = length < 126 ? 0 : length < 65_536 ? 2 : 8;
+  const lengthBytes = length < LENGTH_FOLLOWS ? 0 : length < 65_536 ? 2 : 8;
   const headBytes = 2 + lengthBytes + (isClient ? KEY_BYTES : 0);
   const isCopied = length <= COPIED_BYTES;
   const bytes = Buffer.allocUnsafe(headBytes + (isCopied ? length : 0));
   const mask = isClient ? MASKED : 0;
   bytes[0] = WHOLE_BINARY;
-  bytes[1] = mask | (lengthBytes === 0 ? length : lengthBytes === 2 ? 126 : 127);
+  bytes[1] = mask | (lengthBytes === 0 ? length : lengthBytes === 2 ? LENGTH_FOLLOWS : 127);
   if (lengthBytes === 2) bytes.writeUInt16BE(length, 2);
   if (lengthBytes === 8) bytes.writeBigUInt64BE(BigInt(length), 2);
   if (isClient) bytes.fill(0, headBytes - KEY_BYTES, headBytes);
@@ -127,7 +123,8 @@ export function limitUnauthenticated(socket: Socket, link: LinkEnd, maxBytes: nu
 }
 
 /** Forwards the events of a WebSocket to its connection. */
-export function wireUp(ws: WebSocket, socket: Socket, link: LinkEnd, limits: TransportLimits): void {
+export function wireUp(ws: WebSocket, socket: Socket, link: LinkEnd, limits: TransportLimits, isClient: boolean): void {
+  takeWholeFrames(socket, !isClient, (payload) => link.received(payload));
   ws.on('message', (data: RawData, isBinary: boolean) => {
     if (isBinary) link.received(data as Buffer);
     else link.receivedText();
