@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from '../property.js';
 import { Packr } from 'msgpackr';
 import { MeteError } from '../../src/base/errors.js';
-import { decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
+import { decodeColumns, decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { COLUMNS_OPCODE, intoColumns, intoRows, MAX_ROWS } from '../../src/protocol/codec/columns.js';
 import { type Message, OPCODES } from '../../src/protocol/messages/messages.js';
 import type { TaskStatus } from '../../src/protocol/messages/task.js';
@@ -78,6 +78,17 @@ test('equal messages share columns, and take fewer bytes than with repeated valu
   assert.equal(intoColumns([messageOf('UPDATE', 1), messageOf('UPDATE', 2, 4)]), null);
   const [starts] = intoColumns([messageOf('UPDATE', 1, 4), messageOf('UPDATE', 2, 4)])!;
   assert.deepEqual(starts!.more, { taskIds: ['täsk-2'], timestamps: [2.5] });
+});
+
+test('decoded columns keep their uuids when the frame is overwritten and many others follow', () => {
+  const sent = Array.from({ length: 200 }, (_, i) => many('ACKNOWLEDGE', 64 + i).slice(i));
+  const decoded = sent.map((messages) => {
+    const frame = encodeFrames(messages)[0]!;
+    const columns = decodeColumns(frame);
+    frame.fill(0);
+    return columns;
+  });
+  assert.deepEqual(decoded.map(intoRows), sent);
 });
 
 const { type: _type, ...acknowledgement } = messageOf('ACKNOWLEDGE', 0);

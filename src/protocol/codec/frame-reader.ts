@@ -7,6 +7,7 @@
  */
 import type { Fields } from '../../base/fields.js';
 import { FORBIDDEN_KEYS, MAP_ENTRIES } from '../schema/shape.js';
+import { asciiText } from './ascii-text.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT, REPEAT } from './repeats.js';
 
 /** Thrown for frames that are not in canonical form. */
@@ -69,8 +70,9 @@ const SLICED = new Uint8Array(65_536);
 const NO_FIELDS: Fields = Object.freeze({});
 const NOTHING = new Uint8Array(0);
 
-/** Lists of character codes, by length. */
-const CODES = Array.from({ length: SLOT_BYTES + 1 }, (_, length) => new Array<number>(length).fill(0));
+/** Size of a pool, and the most that one value takes from it. */
+const POOL_BYTES = 65_536;
+const MAX_POOLED_BYTES = 4096;
 
 export class FrameReader {
   /** The record id of the object whose header was read last. */
@@ -84,6 +86,9 @@ export class FrameReader {
   private lastBytes: Uint8Array = NOTHING;
   private bytes: Uint8Array = new Uint8Array(0);
   private at = 0;
+  /** The memory for `pooledCopy`, and how much of it is used. */
+  private pool: Uint8Array = NOTHING;
+  private pooled = 0;
   /** For each record id of this frame the schema (-1: none), the mask of optional fields, and the decoder. */
   private readonly schemas = new Int32Array(IDS).fill(-1);
   readonly masks = new Int32Array(IDS);
@@ -351,13 +356,8 @@ export class FrameReader {
     return text;
   }
 
-  /** For short ASCII texts several times faster than a TextDecoder. */
   private newText(start: number, end: number): string {
-    const { bytes } = this;
-    const codes = CODES[end - start]!;
-    let bits = 0;
-    for (let i = start; i < end; i++) bits |= codes[i - start] = bytes[i]!;
-    return bits < 0x80 ? String.fromCharCode(...codes) : this.longText(start, end);
+    return asciiText(this.bytes, start, end - start) ?? this.longText(start, end);
   }
 
   private longText(start: number, end: number): string {
@@ -413,8 +413,11 @@ export class FrameReader {
     return value;
   }
 
-  /** Reads bytes, as a copy. */
-  binary(most: number): Uint8Array {
+  /**
+   * Reads bytes, as a copy. `isPooled`: the copy may share its memory with others, which saves an allocation outside of
+   * the heap. It keeps all of them in memory, so this is only for values that are soon dropped.
+   */
+  binary(most: number, isPooled: boolean): Uint8Array {
     const { bytes, at } = this;
     const head = bytes[at]!;
     if (head < 0xc4 || head > 0xc6) throw NOT_CANONICAL;
@@ -422,7 +425,10 @@ export class FrameReader {
     const start = this.at;
     if (length > most || !(start + length <= bytes.length)) throw NOT_CANONICAL;
     this.at = start + length;
-    if (length > SHORT_BYTES) return new Uint8Array(bytes.subarray(start, start + length));
+    if (length > SHORT_BYTES) {
+      const value = bytes.subarray(start, start + length);
+      return isPooled && length <= MAX_POOLED_BYTES ? this.pooledCopy(value) : new Uint8Array(value);
+    }
     // A status update has its uuid twice.
     const { lastBytes } = this;
     let same = 0;
@@ -431,5 +437,11 @@ export class FrameReader {
     const copy = new Uint8Array(length);
     for (let i = 0; i < length; i++) copy[i] = bytes[start + i]!;
     return (this.lastBytes = copy);
+  }
+
+  private pooledCopy(value: Uint8Array): Uint8Array {
+    if (this.pooled + value.length > this.pool.length) [this.pool, this.pooled] = [new Uint8Array(POOL_BYTES), 0];
+    this.pool.set(value, this.pooled);
+    return this.pool.subarray(this.pooled, (this.pooled += value.length));
   }
 }

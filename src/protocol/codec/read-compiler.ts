@@ -3,6 +3,7 @@
  * own code. Frequent combinations of optional fields get code of their own, too, which creates an object with all its
  * fields at once: fields that are added later take more time and memory.
  */
+import { columnsSchema } from './columns.js';
 import { FrameReader, type Read, type ReadSchema } from './frame-reader.js';
 import { LazyFunctions } from '../schema/lazy-functions.js';
 import { offerId, taskId } from '../schema/schema.js';
@@ -10,6 +11,9 @@ import { type Field, type Node, nodeOf } from '../schema/shape.js';
 
 const OFFER_ID = nodeOf(offerId) as Node & { readonly kind: 'text' };
 const UNCACHED: ReadonlySet<Node> = new Set([nodeOf(taskId), OFFER_ID]);
+
+/** Receivers copy each uuid that they keep. */
+const COLUMN_UUIDS = nodeOf(columnsSchema.properties.uuids);
 
 /** An object schema; `first` has the type of a message. */
 interface Schema {
@@ -152,7 +156,7 @@ function expression(node: Node, parts: Parts): string {
     case 'flag':
       return 'r.flag()';
     case 'bytes':
-      return `r.binary(${node.maxLength})`;
+      return `r.binary(${node.maxLength}, ${node === COLUMN_UUIDS})`;
     case 'word': {
       const known = parts.setOf.get(node) ?? parts.sets.push(new Set(node.words)) - 1;
       parts.setOf.set(node, known);
