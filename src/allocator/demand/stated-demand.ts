@@ -49,6 +49,8 @@ interface Check {
   readonly index: number;
   readonly request: RequestRecord;
   readonly most: Map<string, number>;
+  /** Tasks that fit on an agent, by its amounts. */
+  readonly tasks: Map<Quantities, number>;
   /** Tasks that fit, by the value of the attribute `near`. */
   readonly rooms: Map<string, number>;
   agents: number;
@@ -95,13 +97,25 @@ function checkFeasibility(
   const { agents } = state;
   const most = Math.ceil(MAX_COMPARISONS / Math.max(1, agents.size));
   const checks = demand.slice(0, most).map((request, index): Check => {
-    return { index, request, most: new Map(), rooms: new Map(), agents: 0, hasPlace: false, isMet: false };
+    return {
+      index,
+      request,
+      most: new Map(),
+      tasks: new Map(),
+      rooms: new Map(),
+      agents: 0,
+      hasPlace: false,
+      isMet: false,
+    };
   });
   let open = checks;
   let example: string | null = null;
+  // Agents with equal resources share one value.
+  const amountsByTotal = new Map<AgentRecord['total'], Quantities>();
   for (const agent of agents.values()) {
     if (open.length === 0) break;
-    const amounts = amountsFor(agent.total.allocatableTo(role));
+    let amounts = amountsByTotal.get(agent.total);
+    if (amounts === undefined) amountsByTotal.set(agent.total, (amounts = amountsFor(agent.total.allocatableTo(role))));
     for (const check of open) if (compare(check, agent, amounts, maxPerAgent)) example = agent.id;
     if (open.some(({ isMet }) => isMet)) open = open.filter(({ isMet }) => !isMet);
   }
@@ -114,18 +128,19 @@ function checkFeasibility(
 
 /** Adds an agent to a check; returns whether it can run a task of the request. */
 function compare(check: Check, agent: AgentRecord, amounts: Quantities, maxPerAgent: number): boolean {
-  const { request, most, rooms } = check;
+  const { request, most, tasks, rooms } = check;
   if (request.excludes?.(agent) === true) return false;
   check.agents++;
-  for (const name of request.resources.keys()) {
-    most.set(name, Math.max(most.get(name) ?? 0, amounts.get(name) ?? 0));
+  let room = tasks.get(amounts);
+  if (room === undefined) {
+    for (const name of request.resources.keys()) most.set(name, Math.max(most.get(name) ?? 0, amounts.get(name) ?? 0));
+    tasks.set(amounts, (room = countTasks(request, amounts, Math.min(request.count, maxPerAgent))));
   }
   const place = request.near === undefined ? '' : attributeValue(agent, request.near);
   check.hasPlace ||= place !== null;
-  const room = place === null ? 0 : countTasks(request, amounts, Math.min(request.count, maxPerAgent));
-  if (room === 0) return false;
-  const all = (rooms.get(place!) ?? 0) + room;
-  rooms.set(place!, all);
+  if (place === null || room === 0) return false;
+  const all = (rooms.get(place) ?? 0) + room;
+  rooms.set(place, all);
   check.isMet = all >= (request.gang === true ? request.count : 1);
   return true;
 }
