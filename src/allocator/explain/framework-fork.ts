@@ -6,6 +6,7 @@
 import { describeBare } from '../../resources/descriptor.js';
 import { scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
+import { topLevelRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { EngineFactory } from '../engine/engine.js';
 import { isExcluded } from '../filters/exclusion-masks.js';
@@ -17,16 +18,7 @@ import type { Client, RequestRecord } from '../model.js';
 import { EngineLedger } from '../program/ledger.js';
 import type { EngineProgram, ProgramRequest } from '../program/program.js';
 import { isDefaultQuota, type Quota } from '../roles/role-tree.js';
-import {
-  barsOf,
-  canOf,
-  type Consumption,
-  isOfferable,
-  lacksOf,
-  minimumOf,
-  sendQuota,
-  sendQuotas,
-} from '../program/send.js';
+import { barsOf, canOf, type Consumption, isOfferable, lacksOf, minimumOf, sendQuota } from '../program/send.js';
 import { SorterTree, Ids } from '../roles/sorter-tree.js';
 import { type AllocatorState, newProgram, noConstraints, sendSettings } from '../state.js';
 
@@ -120,7 +112,10 @@ export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOp
   });
   sendExclusions(program, waiting);
   sendRefusals(copy, waiting);
-  if (waiting.load !== null) sendLoad(copy, free, waiting.load, changed);
+  if (waiting.load !== null) {
+    sendHeadroom(copy, free, waiting.load);
+    sendForkQuotas(copy, waiting.clients, waiting.load, changed);
+  }
   program.flush();
   return copy;
 }
@@ -188,19 +183,42 @@ export function queuedOf(
   return first;
 }
 
-/** Sends quotas with their consumption, and the free resources of the agents that are not evaluated. */
-function sendLoad(copy: AllocatorState, free: readonly Resources[], load: QuotaLoad, changed?: ChangedQuota): void {
+/** Sends the free resources of the agents that are not evaluated. */
+function sendHeadroom(copy: AllocatorState, free: readonly Resources[], load: QuotaLoad): void {
   const { program, encoding, ledger } = copy;
   const headroom = load.headroom.slice();
   for (const resources of free) addGoverned(encoding, resources, -1, headroom);
   program.setAgent(free.length, 0, false, 0);
   const others = encoding.kindNames().map((name, kind) => scalarLot(describeBare(name), Math.max(0, headroom[kind]!)));
   ledger.setTotals([free.length], Resources.of(others));
-  sendQuotas(copy, load.consumed);
-  for (const { name, parent, quota } of copy.roleTree.roles()) {
-    const other = changed?.(quota, name) ?? quota;
-    if (parent === null && other !== quota) sendQuota(copy, name, other.guarantees, other.limits);
+}
+
+/** Stands for all roles without clients in a fork: its guarantee is the sum of their unmet ones. No valid role name. */
+const OTHER_ROLES = 'other roles';
+
+function sendForkQuotas(
+  copy: AllocatorState,
+  clients: readonly Client[],
+  load: QuotaLoad,
+  changed?: ChangedQuota,
+): void {
+  const { program, encoding, roleTree } = copy;
+  const own = new Set(clients.map(({ role }) => topLevelRole(role.name)));
+  const unmet = new Float64Array(encoding.kinds);
+  for (const [name, consumed] of load.consumed) {
+    const quota = roleTree.quota(name);
+    const { guarantees, limits } = changed?.(quota, name) ?? quota;
+    if (own.has(name)) {
+      sendQuota(copy, name, guarantees, limits);
+      program.consume(encoding.role(name), consumed);
+      continue;
+    }
+    for (const [resource, amount] of guarantees) {
+      const kind = encoding.kind(resource);
+      unmet[kind]! += Math.max(0, amount - consumed[kind]!);
+    }
   }
+  program.setQuota(encoding.role(OTHER_ROLES), unmet, new Float64Array(encoding.kinds).fill(Infinity));
 }
 
 function sendClients(copy: AllocatorState, { clients }: Waiting): void {
