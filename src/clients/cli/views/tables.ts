@@ -8,7 +8,13 @@ import { electionProblems, MASTER_COLUMNS, MASTER_LIST } from '../../columns/mas
 import { OFFER_COLUMNS, OFFER_LISTS } from '../../columns/offers.js';
 import { ROLE_COLUMNS, ROLE_LISTS, type RoleRow } from '../../columns/roles.js';
 import { TASK_COLUMNS, TASK_LISTS } from '../../columns/tasks.js';
-import type { AgentListJson, MasterJson, OfferJson, TaskJson } from '../../../protocol/master-responses.js';
+import type {
+  AgentListJson,
+  MasterJson,
+  OfferJson,
+  OverviewFields,
+  TaskJson,
+} from '../../../protocol/master-responses.js';
 import type { TerminalSize } from '../table.js';
 import { agentRows, agentTable, conflictNotes } from './agent-list.js';
 import { type Rows, scriptTable } from './columns.js';
@@ -39,20 +45,31 @@ function offersOf(response: Fields): OfferJson[] {
   return list(response['frameworks']).flatMap((framework) => list<OfferJson>(framework['offers']));
 }
 
+/** The numbers of active agents, unreachable agents, tasks and offers, from `/overview` or from `/state`. */
+function countsOf(response: Fields): unknown[] {
+  if (response['agents'] === undefined) {
+    const tasks = list(response['frameworks']).flatMap((framework) => list(framework['tasks']));
+    return [response['activated_slaves'], response['unreachable_slaves'], tasks.length, offersOf(response).length];
+  }
+  const { agents, tasks, offers } = response as unknown as OverviewFields;
+  const active = tasks.TASK_STAGING + tasks.TASK_STARTING + tasks.TASK_RUNNING + tasks.TASK_KILLING;
+  return [agents.active, agents.unreachable, active, offers];
+}
+
 /** A summary of the master. */
 function stateRows(response: Fields): string[][] {
   const frameworks = list(response['frameworks']);
-  const tasks = frameworks.flatMap((framework) => list(framework['tasks']));
+  const [active, unreachable, tasks, offers] = countsOf(response);
   const started = new Date(Number(response['start_time']) * 1000);
   return [
     ['master', text(response['pid'])],
     ['id', text(response['id'])],
     ['version', text(response['version'])],
     ['started', Number.isNaN(started.getTime()) ? '' : started.toISOString()],
-    ['agents', `${text(response['activated_slaves'])} active, ${text(response['unreachable_slaves'])} unreachable`],
+    ['agents', `${text(active)} active, ${text(unreachable)} unreachable`],
     ['frameworks', `${frameworks.length}, ${list(response['completed_frameworks']).length} completed`],
-    ['tasks', String(tasks.length)],
-    ['offers', String(offersOf(response).length)],
+    ['tasks', text(tasks)],
+    ['offers', text(offers)],
   ];
 }
 
@@ -112,6 +129,7 @@ export const VIEWS: readonly View[] = [
     name: 'state',
     summary: 'show a summary of the cluster',
     path: '/state',
+    shortPath: '/overview',
     table: (response) => ({ columns: ['FIELD', 'VALUE'], rows: stateRows(response) }),
   },
 ];

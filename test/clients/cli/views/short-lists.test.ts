@@ -1,4 +1,4 @@
-/** `mete frameworks` and `mete offers` read no tasks, unless the master has only Mesos' endpoints. */
+/** `mete frameworks`, `offers` and `state` read no tasks, unless the master has only Mesos' endpoints. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -45,6 +45,18 @@ test('tables need no tasks', async (t) => {
   assert.deepEqual(await read(t, false, 'offers'), [offer, ['/offers']]);
   assert.deepEqual(await read(t, true, 'offers'), [offer, ['/offers', '/frameworks']]);
   assert.deepEqual((await read(t, false, 'frameworks', '--json'))[1], ['/frameworks']);
+});
+
+test('the summary of the cluster is the same with and without a list of tasks', async (t) => {
+  const head = { pid: 'master@m:5050', id: 'M', version: '1.11.0', start_time: 5, completed_frameworks: [{}, {}] };
+  const state = { ...head, ...FULL, activated_slaves: 4, unreachable_slaves: 1 };
+  const tasks = { TASK_STAGING: 1, TASK_STARTING: 0, TASK_RUNNING: 2, TASK_KILLING: 0, TASK_FINISHED: 7 };
+  const overview = { ...head, frameworks: [FRAMEWORK], agents: { active: 4, unreachable: 1 }, tasks, offers: 1 };
+  const [lines, paths] = await run(t, { '/state': state, '/overview': overview }, ['state']);
+  assert.deepEqual(paths, ['/overview']);
+  const counts = ['agents\t4 active, 1 unreachable', 'frameworks\t1, 2 completed', 'tasks\t3', 'offers\t1'];
+  assert.deepEqual(lines.slice(-4), counts);
+  assert.deepEqual(await run(t, { '/state': state }, ['state']), [lines, ['/overview', '/state']]);
 });
 
 test('scripts find the same columns in each release', async (t) => {
