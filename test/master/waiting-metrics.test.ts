@@ -63,3 +63,11 @@ test('a request examines frameworks together, unless they differ in what they ac
   world.advance(6_000);
   assert.equal(waiting(world)['role_special/reason_not-examined'], 11);
 });
+
+test('frameworks whose stated demand is met are not counted, however many they are', () => {
+  const world = new World();
+  for (let i = 0; i < 55; i++) world.framework({}, { demand: { '*': [] } });
+  world.agent();
+  world.advance(6_000);
+  assert.deepEqual(waiting(world), {});
+});

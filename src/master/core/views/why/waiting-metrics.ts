@@ -53,15 +53,18 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
 
 /**
  * Lists active frameworks that have had no recent offer, longest wait first. A framework gets one entry for each role
- * in which it has not suppressed offers.
+ * in which it has not suppressed offers, unless its stated demand there is met.
  */
-function waitingFrameworks({ frameworks }: MasterState, nowMs: number): Waiting[] {
+function waitingFrameworks({ allocator, frameworks }: MasterState, nowMs: number): Waiting[] {
   const waiting: Waiting[] = [];
   for (const framework of frameworks.values()) {
     const { id: frameworkId, active, lastOfferMs, reregisteredMs, roles, suppressedRoles } = framework;
     const sinceMs = lastOfferMs ?? reregisteredMs;
     if (!active || nowMs - sinceMs < WAITING_MS) continue;
-    for (const role of roles) if (!suppressedRoles.has(role)) waiting.push({ framework, frameworkId, role, sinceMs });
+    for (const role of roles) {
+      if (suppressedRoles.has(role) || allocator.queue.wantedTasks({ frameworkId, role }) === 0) continue;
+      waiting.push({ framework, frameworkId, role, sinceMs });
+    }
   }
   return waiting.sort((a, b) => a.sinceMs - b.sinceMs);
 }
