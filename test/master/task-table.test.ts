@@ -20,7 +20,7 @@ function collidingIds(): TaskId[] {
   return ids as TaskId[];
 }
 
-test('a table of tasks acts as a Map, also for ids with equal hashes', () => {
+test('a table of tasks acts as a Map, also for ids with equal hashes', async () => {
   const ids = collidingIds();
   const steps = fc.array(fc.tuple(fc.boolean(), fc.constantFrom(...ids)), { minLength: 30, maxLength: 60 });
   const play = fc.property(steps, (changes) => {
@@ -36,5 +36,5 @@ test('a table of tasks acts as a Map, also for ids with equal hashes', () => {
       assert.deepEqual([table.size, ...table.values()], [map.size, ...map.values()]);
     }
   });
-  fc.assert(play);
+  await fc.assert(play);
 });

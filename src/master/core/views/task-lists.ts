@@ -25,7 +25,7 @@ const LISTS = {
  * Looks up the task for `id`, or returns all tasks if `id` is undefined. A task that runs several indices of a job
  * array is returned as its latest index, whose id may differ from `id`.
  */
-function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task[] {
+function tasksIn(tasks: Pick<ReadonlyMap<string, Task>, 'get' | 'values'>, id: string | undefined): Task[] {
   if (id === undefined) return Array.from(tasks.values(), runningIndexOf);
   const task = tasks.get(rangeTaskOf(id) ?? id) ?? tasks.get(id);
   return task === undefined ? [] : [runningIndexOf(task)];
