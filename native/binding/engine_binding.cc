@@ -58,9 +58,9 @@ napi_value apply(const Call& call, Slot& slot) {
   const Buffer<double> ops = call.doubles(0);
   applyProgram(slot, ops, call.number(1, "length"));
 
-  const std::span<const double> output = slot.engine->output();
-  if (output.size() <= ops.length) copyTo(ops, output.data(), output.size());
-  return call.result(static_cast<double>(output.size()));
+  const size_t length = slot.engine->outputLength();
+  if (length <= ops.length) slot.engine->writeOutput(ops.data);
+  return call.result(static_cast<double>(length));
 }
 
 void copyGrants(const Buffer<int32_t>& buffer, const GrantList& list) {
@@ -83,11 +83,10 @@ napi_value cycle(const Call& call, Slot& slot) {
   if (list.count() == 0) return call.result(count);
 
   const Buffer<int32_t> grants = call.integers(2);
-  const std::span<const double> output = slot.engine->output();
-  if (list.count() * GRANT_STRIDE > grants.length || output.size() > ops.length) return call.result(-1 - count);
+  if (list.count() * GRANT_STRIDE > grants.length || list.outputLength() > ops.length) return call.result(-1 - count);
 
   copyGrants(grants, list);
-  copyTo(ops, output.data(), output.size());
+  list.writeOutput(ops.data);
   return call.result(count);
 }
 
@@ -102,12 +101,16 @@ napi_value fetchGrants(const Call& call, Slot& slot) {
 
 /** fetchOutput(out: Float64Array) */
 napi_value fetchOutput(const Call& call, Slot& slot) {
-  return copyAll(call, call.doubles(0), slot.engine->output());
+  const Buffer<double> out = call.doubles(0);
+  const size_t length = slot.engine->outputLength();
+  mustFit(length, out.length);
+  slot.engine->writeOutput(out.data);
+  return call.result(static_cast<double>(length));
 }
 
 /** outputLength() */
 napi_value outputLength(const Call& call, Slot& slot) {
-  return call.result(static_cast<double>(slot.engine->output().size()));
+  return call.result(static_cast<double>(slot.engine->outputLength()));
 }
 
 /** sort(root, out: Int32Array) */

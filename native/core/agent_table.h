@@ -229,7 +229,7 @@ class AgentTable {
 
   bool hasAnything(int agent) const { return available(agent) != EMPTY; }
 
-  bool hasAtLeast(int agent, const std::vector<double>& least) const {
+  bool hasAtLeast(int agent, std::span<const double> least) const {
     for (int k = 0; k < kinds; k++) {
       if (least[k] > 0 && free_[k][agent] < least[k]) return false;
     }

@@ -68,7 +68,7 @@ void removeClient(Operands& p) {
   const int node = p.tables.roles.clients[client].node;
   p.tables.roles.removeClient(client);
   p.tables.demands.drop(client);
-  p.tables.demands.declined.erase(client);
+  p.tables.demands.declined.remove(client);
   p.tables.ready.updateNode(node);
   p.tables.ready.updateClient(client);
 }
@@ -76,22 +76,22 @@ void removeClient(Operands& p) {
 void setDemand(Operands& p) {
   const int client = p.client();
   const int count = p.idOrNone();
-  std::vector<TaskRequest> requests;
+  std::vector<TaskRequest>& requests = p.requests;
   for (int r = 0; r < count; r++) {
-    const int constraint = p.idOrNone();
-    const int wanted = p.count();
-    std::vector<TaskEntry> entries;
+    TaskRequest& request = static_cast<size_t>(r) < requests.size() ? requests[r] : requests.emplace_back();
+    request.constraint = p.idOrNone();
+    request.wanted = p.count();
+    request.entries.clear();
     for (int e = p.count(); e > 0; e--) {
       const int kind = p.smallInteger(0, p.kinds);
-      entries.push_back({kind, p.positive()});
+      request.entries.push_back({kind, p.positive()});
     }
-    requests.push_back({constraint, static_cast<double>(wanted), std::move(entries)});
   }
   if (count < 0) {
     p.tables.demands.drop(client);
     p.cycle.relaxed = true;
   } else {
-    p.tables.demands.set(client, std::move(requests));
+    p.tables.demands.set(client, std::span(requests).first(count));
   }
   p.tables.ready.updateClient(client);
   p.tables.ready.makeFresh(client);
@@ -104,9 +104,9 @@ void markGang(Operands& p) {
 void setDeclined(Operands& p) {
   const int client = p.client();
   if (p.smallInteger(0, 2) == 1) {
-    p.tables.demands.declined.insert(client);
+    p.tables.demands.declined.add(client);
   } else {
-    p.tables.demands.declined.erase(client);
+    p.tables.demands.declined.remove(client);
   }
 }
 

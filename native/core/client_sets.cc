@@ -24,9 +24,9 @@ void ClientSets::add(int set, int client) {
 /** REQUIRES: the block has room for the client, which is not a member. */
 void ClientSets::insert(Set& set, uint32_t client) {
   if (set.isBits) {
-    words_[set.start + (client >> 5)] |= 1U << (client & 31);
+    blockOf(set)[client >> 5] |= 1U << (client & 31);
   } else {
-    words_[set.start + set.size] = client;
+    blockOf(set)[set.size] = client;
   }
   set.size++;
 }
@@ -34,7 +34,7 @@ void ClientSets::insert(Set& set, uint32_t client) {
 /** Moves the members of a set to a block that also has room for `client`. The new block is a list or a bitset. */
 METE_NOINLINE void ClientSets::grow(Set& set, uint32_t client) {
   members_.clear();
-  const uint32_t* block = words_.data() + set.start;
+  const uint32_t* block = blockOf(set);
   if (!set.isBits) members_.assign(block, block + set.size);
   for (uint32_t word = 0; set.isBits && word < set.room; word++) {
     for (uint32_t bits = block[word]; bits != 0; bits &= bits - 1) {
@@ -48,29 +48,35 @@ METE_NOINLINE void ClientSets::grow(Set& set, uint32_t client) {
   release(set);
   set.isBits = size > SMALLEST_BLOCK && bitWords <= size * WORDS_PER_CLIENT;
   set.room = std::max(SMALLEST_BLOCK, set.isBits ? bitWords : std::bit_ceil(size));
-  std::vector<uint32_t>& free = free_[std::countr_zero(set.room)];
-  if (free.empty()) {
-    if (words_.size() + set.room > std::numeric_limits<uint32_t>::max()) throw std::bad_alloc();
-    set.start = static_cast<uint32_t>(words_.size());
-    words_.resize(words_.size() + set.room, 0U);
-  } else {
-    set.start = free.back();
-    free.pop_back();
-    if (!free.empty()) prefetch(&words_[free.back()]);
-    std::fill_n(words_.data() + set.start, set.room, 0U);
-  }
+  if (set.room > SMALLEST_BLOCK) set.start = takeBlock(set.room);
   for (const uint32_t member : members_) insert(set, member);
 }
 
+/** Allocates a block filled with zeros, and returns its start. */
+uint32_t ClientSets::takeBlock(uint32_t room) {
+  std::vector<uint32_t>& free = free_[std::countr_zero(room)];
+  if (free.empty()) {
+    if (words_.size() + room > std::numeric_limits<uint32_t>::max()) throw std::bad_alloc();
+    words_.resize(words_.size() + room, 0U);
+    return static_cast<uint32_t>(words_.size() - room);
+  }
+
+  const uint32_t start = free.back();
+  free.pop_back();
+  if (!free.empty()) prefetch(&words_[free.back()]);
+  std::fill_n(&words_[start], room, 0U);
+  return start;
+}
+
 void ClientSets::release(Set& set) {
-  if (set.room > 0) free_[std::countr_zero(set.room)].push_back(set.start);
+  if (set.room > SMALLEST_BLOCK) free_[std::countr_zero(set.room)].push_back(set.start);
   set = Set();
 }
 
 void ClientSets::remove(int set, int client) {
   if (!has(set, client) || removeRepetition(set, client)) return;
   Set& s = sets_[set];
-  uint32_t* block = words_.data() + s.start;
+  uint32_t* block = blockOf(s);
   s.size--;
   if (s.isBits) {
     block[client >> 5] &= ~(1U << (client & 31));

@@ -2,8 +2,8 @@
  * A multiset of clients for each refusal. Twin of src/allocator/engine/client-sets.ts.
  *
  * A set is stored as a list if a bitset would take more than `WORDS_PER_CLIENT` words for each member. Memory therefore
- * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks in one array;
- * their lengths are powers of two.
+ * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks, whose lengths are
+ * powers of two. Most sets have few members, so the smallest block is part of the set's own record.
  */
 #pragma once
 
@@ -26,7 +26,7 @@ class ClientSets {
 
   bool has(int set, int client) const {
     const Set& s = sets_[set];
-    const uint32_t* block = words_.data() + s.start;
+    const uint32_t* block = blockOf(s);
     if (!s.isBits) return containsWord(block, s.size, client);
     const uint32_t word = static_cast<uint32_t>(client) >> 5;
     return word < s.room && ((block[word] >> (client & 31)) & 1U) == 1U;
@@ -41,7 +41,7 @@ class ClientSets {
   void remove(int set, int client);
   void clear(int set);
 
-  /** The number of words in all blocks, including the free blocks. */
+  /** The number of words in all larger blocks, including the free ones. */
   size_t words() const { return words_.size(); }
 
   /** Prefetches the position of the set's block, which `prefetchBlock` reads. */
@@ -51,12 +51,12 @@ class ClientSets {
   void prefetchMember(int set, int client) const {
     const Set& s = sets_[set];
     const uint32_t word = s.isBits ? static_cast<uint32_t>(client) >> 5 : 0;
-    if (word < s.room) prefetch(&words_[s.start + word]);
+    if (word < s.room) prefetch(blockOf(s) + word);
   }
 
   void prefetchBlock(int set) const {
     const Set& s = sets_[set];
-    if (s.room > FETCHED_WORDS) return;
+    if (s.room == SMALLEST_BLOCK || s.room > FETCHED_WORDS) return;
     for (uint32_t word = 0; word < s.room; word += LINE_WORDS) prefetch(&words_[s.start + word]);
   }
 
@@ -67,17 +67,25 @@ class ClientSets {
   static constexpr uint32_t LINE_WORDS = 16;
   static constexpr uint32_t FETCHED_WORDS = 64;
 
-  struct Set {
-    /** The start and the length of the set's block. Both are 0 if the set has no block. */
+  struct alignas(CACHE_LINE / 2) Set {
+    /** The start of the set's block in `words_`, unless that block is `own`. */
     uint32_t start = 0;
-    uint32_t room = 0;
+    /** The length of the block. */
+    uint32_t room = SMALLEST_BLOCK;
     /** The number of distinct members. */
     uint32_t size = 0;
     bool isBits = false;
+    std::array<uint32_t, SMALLEST_BLOCK> own{};
   };
+
+  uint32_t* blockOf(Set& set) { return set.room == SMALLEST_BLOCK ? set.own.data() : &words_[set.start]; }
+  const uint32_t* blockOf(const Set& set) const {
+    return set.room == SMALLEST_BLOCK ? set.own.data() : &words_[set.start];
+  }
 
   void insert(Set& set, uint32_t client);
   void grow(Set& set, uint32_t client);
+  uint32_t takeBlock(uint32_t room);
   void release(Set& set);
   bool removeRepetition(int set, int client);
 

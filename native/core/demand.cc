@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
+#include <limits>
 
 namespace mete {
 
@@ -20,12 +20,14 @@ constexpr double SINGLE_MATCHES = 256;
 
 }  // namespace
 
-void DemandTable::set(int client, std::vector<TaskRequest> requests) {
+void DemandTable::set(int client, std::span<const TaskRequest> requests) {
   if (!states(client)) count++;
   if (static_cast<size_t>(client) >= byClient_.size()) byClient_.resize(client + 1);
+  least_.resize(byClient_.size() * kinds_);
   byClient_[client].isStated = true;
   byClient_[client].isGang = false;
-  byClient_[client].requests = std::move(requests);
+  byClient_[client].requests.assign(requests.begin(), requests.end());
+  findLeast(client);
 }
 
 void DemandTable::drop(int client) {
@@ -34,18 +36,20 @@ void DemandTable::drop(int client) {
   byClient_[client] = {};
 }
 
+void DemandTable::findLeast(int client) {
+  double* least = least_.data() + client * kinds_;
+  std::fill_n(least, kinds_, std::numeric_limits<double>::infinity());
+  for (const TaskRequest& request : byClient_[client].requests) {
+    if (request.wanted <= 0) continue;
+    for (size_t k = 0; k < kinds_; k++) least[k] = std::min(least[k], needOf(request, static_cast<int>(k)));
+  }
+}
+
 void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst) const {
   if (!states(client)) return std::fill(least.begin(), least.end(), 0.0);
 
-  bool isStart = isFirst;
-  for (const TaskRequest& request : byClient_[client].requests) {
-    if (request.wanted <= 0) continue;
-    for (size_t k = 0; k < least.size(); k++) {
-      const double needed = needOf(request, static_cast<int>(k));
-      if (isStart || needed < least[k]) least[k] = needed;
-    }
-    isStart = false;
-  }
+  const std::span<const double> own = leastOf(client);
+  for (size_t k = 0; k < kinds_; k++) least[k] = isFirst ? own[k] : std::min(least[k], own[k]);
 }
 
 double DemandTable::wantedBy(int client) const {

@@ -7,9 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <unordered_set>
 #include <vector>
 
+#include "core/agent_set.h"
 #include "core/agent_table.h"
 
 namespace mete {
@@ -67,10 +67,12 @@ inline bool isExcludedBy(const Exclusions& excluded, int constraint, int agent) 
 
 class DemandTable {
  public:
+  explicit DemandTable(int kinds) : kinds_(static_cast<size_t>(kinds)) {}
+
   /** Number of clients that state a demand. */
   int count = 0;
   /** Clients that have declined an offer for their demand, and have got none since. */
-  std::unordered_set<int> declined;
+  AgentSet declined;
 
   bool states(int client) const { return static_cast<size_t>(client) < byClient_.size() && byClient_[client].isStated; }
 
@@ -78,7 +80,14 @@ class DemandTable {
     return states(client) ? byClient_[client].requests : std::span<TaskRequest>();
   }
 
-  void set(int client, std::vector<TaskRequest> requests);
+  /** Copies the requests into the memory of the client's earlier ones. A demand changes at most answers to offers. */
+  void set(int client, std::span<const TaskRequest> requests);
+
+  /** Updates `leastOf`. Call it when the wanted tasks of the client have changed. */
+  void findLeast(int client);
+
+  /** For each kind, the least that a waiting task of the client needs. REQUIRES: the client states a demand. */
+  std::span<const double> leastOf(int client) const { return std::span(least_).subspan(client * kinds_, kinds_); }
 
   /**
    * Lowers each amount in `least` to the smallest amount that a waiting task of the client needs. If `isFirst` is true,
@@ -120,7 +129,9 @@ class DemandTable {
     std::vector<TaskRequest> requests;
   };
 
+  const size_t kinds_;
   std::vector<ClientDemand> byClient_;
+  std::vector<double> least_;
 };
 
 /** Reduces a shaped offer to the resources that the tasks which fit into it need. */

@@ -1,6 +1,7 @@
 /** Validates the arguments of calls and passes them to the tables. */
 #include "core/engine.h"
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
@@ -47,8 +48,15 @@ const GrantList& Engine::cycle(double run, bool allAgents) {
   if (!isIntegerWithin(run, 0, MAX_SAFE_INTEGER)) {
     throw EngineError("run " + jsNumber(run) + " is not a natural number");
   }
+  isOutputOfCycle_ = true;
+  interpreter_.returns().keepAll();
   cycle_.start(run, allAgents);
   return tables_.grants;
+}
+
+void Engine::writeOutput(double* out) const {
+  if (isOutputOfCycle_) return grants().writeOutput(out);
+  std::ranges::copy(tables_.output.numbers, out);
 }
 
 int Engine::mustBeNode(double node) const {

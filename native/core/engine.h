@@ -42,11 +42,22 @@ class Engine {
    */
   void apply(const double* ops, size_t capacity, double length) {
     tables_.output.clear();
+    isOutputOfCycle_ = false;
     interpreter_.apply(ops, capacity, length);
   }
 
-  /** The output of the last cycle or program. */
-  std::span<const double> output() const { return tables_.output.numbers; }
+  /** The length of the output of the last cycle or program. */
+  size_t outputLength() const { return isOutputOfCycle_ ? grants().outputLength() : tables_.output.numbers.size(); }
+
+  /** REQUIRES: `out` has room for `outputLength` numbers. */
+  void writeOutput(double* out) const;
+
+  /** A copy of the output. */
+  std::vector<double> output() const {
+    std::vector<double> numbers(outputLength());
+    writeOutput(numbers.data());
+    return numbers;
+  }
 
   /** Runs one cycle. The returned grants are valid until the next cycle. */
   const GrantList& cycle(double run, bool allAgents);
@@ -77,6 +88,7 @@ class Engine {
   Shuffles shuffles_;
   std::vector<int32_t> leaves_;
   std::vector<double> state_;
+  bool isOutputOfCycle_ = false;
 };
 
 /** Throws an EngineError if `needed` numbers do not fit into a buffer of `length`. */

@@ -20,6 +20,8 @@ class Interpreter {
    */
   void apply(const double* ops, size_t capacity, double length);
 
+  StagedReturns& returns() { return operands_.returns; }
+
  private:
   Operands operands_;
 };

@@ -9,13 +9,6 @@
 
 namespace mete {
 
-namespace {
-
-/** The data of up to this many returns stays in the cache, so the second pass of a release needs no prefetching. */
-constexpr size_t CACHED_RETURNS = 1024;
-
-}  // namespace
-
 Ledger::Ledger(ValueStore& values, AgentTable& agents, HoldingTable& holdings, RoleTable& roles, SorterForest& forest,
                SharedHolds& holds)
     : values_(values),
@@ -109,25 +102,6 @@ METE_NOINLINE size_t Ledger::countHeld(std::span<Return> returns) {
   return held;
 }
 
-/** The first pass changes only the holdings, so it is easy to undo. The second one cannot fail. */
-METE_NOINLINE METE_FLATTEN size_t Ledger::release(std::span<Return> returns) {
-  const size_t held = subtractAll(returns);
-  if (held < returns.size()) {
-    restore(returns.first(held));
-    return held;
-  }
-
-  for (size_t at = 0; at < held; at++) {
-    if (held > CACHED_RETURNS) prefetchAhead(returns, at);
-
-    const Return& one = returns[at];
-    values_.drop(one.heldBefore);
-    if (one.unused != EMPTY) freeSubtracted(one.client, one.agent, one.unused);
-  }
-  recountReleased();
-  return held;
-}
-
 bool Ledger::releaseHolding(int client, int agent) {
   const int place = holdings_.find(agent, client);
   if (place < 0) return false;
@@ -140,7 +114,20 @@ bool Ledger::releaseHolding(int client, int agent) {
 }
 
 /** Returns are on scattered agents, so without prefetching each would cause several cache misses. */
-void Ledger::prefetchAhead(std::span<const Return> returns, size_t at) const {
+void Ledger::prefetchToSubtract(std::span<const Return> returns, size_t at) const {
+  const auto prefetchList = [this](const Return& one) { holdings_.prefetchList(one.agent); };
+  const auto prefetchEntries = [this](const Return& one) { holdings_.prefetchEntries(one.agent); };
+  const auto prefetchHolding = [this](const Return& one) {
+    const int place = holdings_.find(one.agent, one.client);
+    if (place < 0 || holdings_.value(one.agent, place) == one.unused) return;
+
+    values_.prefetchValue(holdings_.value(one.agent, place));
+    values_.prefetchValue(one.unused);
+  };
+  prefetchInTurns(returns, at, prefetchList, prefetchEntries, prefetchHolding);
+}
+
+void Ledger::prefetchToFree(std::span<const Return> returns, size_t at) const {
   const auto prefetchLists = [this](const Return& one) {
     holdings_.prefetchList(one.agent);
     agents_.prefetchAgent(one.agent);
@@ -149,23 +136,26 @@ void Ledger::prefetchAhead(std::span<const Return> returns, size_t at) const {
   };
   const auto prefetchEntries = [this](const Return& one) {
     holdings_.prefetchEntries(one.agent);
-    agents_.prefetchValue(one.agent);
+    values_.prefetchHead(agents_.agents[one.agent].value);
+    values_.prefetchHead(one.heldBefore);
     forest_.prefetchNode(roles_.clients[one.client].node);
-
+  };
+  const auto prefetchAmounts = [this](const Return& one) {
     // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
-    if (!agents_.agents[one.agent].taken || one.unused != one.offered) agents_.prefetchColumns(one.agent);
+    const Agent& agent = agents_.agents[one.agent];
+    if (agent.taken && agent.value == one.unused) return;
+
+    agents_.prefetchColumns(one.agent);
+    values_.prefetchLots(agent.taken ? one.unused : agent.value);
   };
-  const auto prefetchHolding = [this](const Return& one) {
-    const int place = holdings_.find(one.agent, one.client);
-    if (place >= 0) values_.prefetchValue(holdings_.value(one.agent, place));
-  };
-  prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchHolding);
+  prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchAmounts);
 }
 
 /** Subtracts the returns from their holdings, up to the first one that is not held. The result is their number. */
-size_t Ledger::subtractAll(std::span<Return> returns) {
+METE_NOINLINE METE_FLATTEN size_t Ledger::subtractAll(std::span<Return> returns) {
   for (size_t at = 0; at < returns.size(); at++) {
-    prefetchAhead(returns, at);
+    prefetchToSubtract(returns, at);
+    if (returns.size() <= CACHED_RETURNS) prefetchToFree(returns, at);
     if (!subtract(returns[at])) return at;
   }
   return returns.size();
@@ -182,7 +172,7 @@ bool Ledger::subtract(Return& one) {
   Value& held = holdings_.value(one.agent, place);
   if (one.unused == one.offered && values_.isSame(held, one.unused)) {
     // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
-    values_.assign(one.unused, values_.keep(held));
+    one.unused = held;
   } else if (!values_.contains(held, one.offered)) {
     return false;
   }

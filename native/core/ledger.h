@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -32,8 +33,10 @@ struct Return {
   int32_t agent;
   /** The client must hold all of this value. */
   Value offered;
-  /** The part of `offered` that becomes free; a counted reference. The ledger may replace it by an equal value. */
+  /** The part of `offered` that becomes free. The ledger may replace it by an equal value. */
   Value unused;
+  /** The only counted reference: to `unused`, if uses have made that value. The ledger ignores this. */
+  Value rest;
   /** Scratch space of the ledger: the client's holding before this return. */
   Value heldBefore;
   /** Whether the client declines the unused part. The ledger ignores this. */
@@ -79,8 +82,29 @@ class Ledger {
   /** The number of returns before the first one that its client would no longer hold. Changes nothing. */
   size_t countHeld(std::span<Return> returns);
 
-  /** Frees the unused parts of all returns, or of none if one is not held. The result is that of `countHeld`. */
-  size_t release(std::span<Return> returns);
+  /**
+   * Frees the unused parts of all returns, or of none if one is not held. The result is that of `countHeld`. The first
+   * pass changes only the holdings, so it is easy to undo. The second one cannot fail. It calls `onFreed` with the
+   * position of each return, while the data of that return is in the cache.
+   */
+  size_t release(std::span<Return> returns, std::invocable<size_t> auto onFreed) {
+    const size_t held = subtractAll(returns);
+    if (held < returns.size()) {
+      restore(returns.first(held));
+      return held;
+    }
+
+    for (size_t at = 0; at < held; at++) {
+      if (held > CACHED_RETURNS) prefetchToFree(returns, at);
+
+      const Return& one = returns[at];
+      if (one.unused != EMPTY) freeSubtracted(one.client, one.agent, one.unused);
+      onFreed(at);
+      values_.drop(one.heldBefore);
+    }
+    recountReleased();
+    return held;
+  }
 
   /** Frees all that a client holds on an agent. Returns false if the client holds nothing there. */
   bool releaseHolding(int client, int agent);
@@ -92,7 +116,11 @@ class Ledger {
     ValueRef kept;
   };
 
-  void prefetchAhead(std::span<const Return> returns, size_t at) const;
+  /** The data of up to this many returns stays in the cache, so the first pass of a release prefetches for both. */
+  static constexpr size_t CACHED_RETURNS = 256;
+
+  void prefetchToSubtract(std::span<const Return> returns, size_t at) const;
+  void prefetchToFree(std::span<const Return> returns, size_t at) const;
   size_t subtractAll(std::span<Return> returns);
   bool subtract(Return& one);
   void restore(std::span<Return> subtracted);

@@ -66,10 +66,8 @@ METE_FLATTEN void stageValue(Operands& p) {
 }
 
 METE_FLATTEN void stageGranted(Operands& p) {
-  const GrantList& grants = p.tables.grants;
-  const size_t number = p.smallInteger(0, static_cast<int>(grants.granted.size()));
-  grants.prefetchAfter(number);
-  p.returns.stageValue(p.tables.values.keep(grants.granted[number]));
+  const std::vector<Value>& granted = p.tables.grants.granted;
+  p.returns.stageGranted(granted[p.smallInteger(0, static_cast<int>(granted.size()))]);
 }
 
 METE_FLATTEN void stageReturn(Operands& p) {

@@ -190,7 +190,7 @@ void Matching::enterNextFamily(Search& search, const TaskRequest& request) const
     search.family = RESERVED_AGENTS;
   } else if (search.family == ALL_FAMILIES) {
     search.family = NO_FAMILY;
-  } else if (tables_.demands.declined.contains(search.client)) {
+  } else if (tables_.demands.declined.has(search.client)) {
     search.family = ALL_FAMILIES;
   } else {
     search.family = tables_.agents.families.next(request, std::max(search.family, NO_FAMILY));
@@ -335,7 +335,7 @@ void Matching::grantPieces(size_t mostGrants) {
 
     const double booked = std::reduce(tasks_.data() + tasksAt, tasks_.data() + tasksAt + requests.size());
     const bool isShort = booked > 0 && wanted - demands.wantedBy(client) < booked;
-    if (isShort && !demands.declined.contains(client)) kept.insert(agent);
+    if (isShort && !demands.declined.has(client)) kept.insert(agent);
 
     // The rest of a closed agent may now suit a client that has declined the whole.
     tables_.agents.openAgent(agent);

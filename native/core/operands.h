@@ -38,6 +38,8 @@ class Operands {
   const int kinds;
   /** What the program has staged for its next RELEASE. */
   StagedReturns returns;
+  /** Scratch space for the operands of SET_DEMAND. */
+  std::vector<TaskRequest> requests;
 
   /** Begins the program `ops[0, length)`. REQUIRES: no other thread writes to `ops` until the end. */
   void start(const double* ops, size_t length) {

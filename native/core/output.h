@@ -1,5 +1,5 @@
 /**
- * The output buffer: the numbers that a cycle or an operation returns to the caller. Twin of
+ * The output buffer: the numbers that an operation returns to the caller. Twin of
  * src/allocator/engine/output.ts.
  */
 #pragma once

@@ -7,51 +7,61 @@
 
 namespace mete {
 
-void StagedReturns::stageUse(int number, int position) {
-  ValueStore& values = tables_.values;
-  Value& unused = returns_[number].unused;
-  const Value used = staged_[position];
-  if (misfit_ < 0 && !values.contains(unused, used)) misfit_ = useCount_;
-
-  values.assign(unused, values.minus(unused, used));
-  useCount_++;
-}
-
 METE_FLATTEN void StagedReturns::finish(bool isCheck) {
   Output& output = tables_.output;
-  const bool mayRelease = !isCheck && misfit_ < 0;
-  const size_t held = mayRelease ? tables_.ledger.release(returns_) : tables_.ledger.countHeld(returns_);
-
   output.clear();
+  output.pushPair(ReleaseVerdict::VALID, count());
+
+  Ledger& ledger = tables_.ledger;
+  const int misfit = subtractUses();
+  const bool mayRelease = !isCheck && misfit < 0;
+  const size_t held =
+      mayRelease ? ledger.release(returns_, [this](size_t at) { addFilter(at); }) : ledger.countHeld(returns_);
+
   if (held < returns_.size()) {
-    output.pushPair(ReleaseVerdict::NOT_HELD, static_cast<double>(held));
-  } else if (misfit_ >= 0) {
-    output.pushPair(ReleaseVerdict::MISFIT, misfit_);
-  } else {
-    output.pushPair(ReleaseVerdict::VALID, count());
-    if (mayRelease) addFilters();
+    output.numbers = {ReleaseVerdict::NOT_HELD, static_cast<double>(held)};
+  } else if (misfit >= 0) {
+    output.numbers = {ReleaseVerdict::MISFIT, static_cast<double>(misfit)};
   }
   clear();
 }
 
-/** Adds a filter for the unused part of each declined return. Writes its refusal, or -1 for a return without one. */
-void StagedReturns::addFilters() {
-  for (size_t at = 0; at < returns_.size(); at++) {
-    prefetchRefusals(at);
+/** Subtracts the uses from their returns. The result is the number of the first use that does not fit, or -1. */
+int StagedReturns::subtractUses() {
+  ValueStore& values = tables_.values;
+  const auto prefetchReturn = [&](const Use& use) { prefetch(&returns_[use.number]); };
+  const auto prefetchHeads = [&](const Use& use) {
+    values.prefetchHead(returns_[use.number].unused);
+    values.prefetchValue(use.value);
+  };
+  const auto prefetchLots = [&](const Use& use) { values.prefetchLots(returns_[use.number].unused); };
 
-    const Return& one = returns_[at];
-    const bool isFiltered = one.isDeclined && one.unused != EMPTY;
-    tables_.output.push(isFiltered ? tables_.refusals.addFilter(one.client, one.agent, one.unused) : -1);
+  for (size_t at = 0; at < uses_.size(); at++) {
+    prefetchInTurns<Use>(uses_, at, prefetchReturn, prefetchHeads, prefetchLots);
+
+    Return& one = returns_[uses_[at].number];
+    if (!values.contains(one.unused, uses_[at].value)) return static_cast<int>(at);
+
+    values.assign(one.rest, values.minus(one.unused, uses_[at].value));
+    one.unused = one.rest;
   }
+  return -1;
+}
+
+/** Adds a filter for the unused part of a freed return, if that is declined. Writes its refusal, or -1. */
+void StagedReturns::addFilter(size_t at) {
+  prefetchRefusals(at);
+
+  Return& one = returns_[at];
+  const bool isFiltered = one.isDeclined && one.unused != EMPTY;
+  tables_.output.push(isFiltered ? tables_.refusals.addFilter(one.client, one.agent, one.unused) : -1);
+  tables_.values.assign(one.rest, {});
 }
 
 void StagedReturns::prefetchRefusals(size_t at) const {
   const RefusalTable& refusals = tables_.refusals;
   const auto prefetchList = [&](const Return& one) {
-    if (!one.isDeclined) return;
-
-    refusals.prefetchList(one.agent);
-    tables_.values.prefetchHead(one.unused);
+    if (one.isDeclined) refusals.prefetchList(one.agent);
   };
   const auto prefetchEntries = [&](const Return& one) {
     if (one.isDeclined) refusals.prefetchEntries(one.agent);
@@ -67,10 +77,10 @@ void StagedReturns::prefetchRefusals(size_t at) const {
 }
 
 void StagedReturns::clear() {
-  for (; !returns_.empty(); returns_.pop_back()) tables_.values.drop(returns_.back().unused);
-  for (; !staged_.empty(); staged_.pop_back()) tables_.values.drop(staged_.back());
-  useCount_ = 0;
-  misfit_ = -1;
+  for (; !returns_.empty(); returns_.pop_back()) tables_.values.drop(returns_.back().rest);
+  for (; !owned_.empty(); owned_.pop_back()) tables_.values.drop(owned_.back());
+  staged_.clear();
+  uses_.clear();
 }
 
 }  // namespace mete

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "core/ledger.h"
@@ -24,15 +25,26 @@ class StagedReturns {
   int count() const { return static_cast<int>(returns_.size()); }
 
   /** Stages a value. Returns and uses refer to it by its position. */
-  void stageValue(ValueRef value) { staged_.push_back(value.detach()); }
+  void stageValue(ValueRef value) {
+    staged_.push_back(value.get());
+    owned_.push_back(value.detach());
+  }
+
+  /** Stages a value of the last cycle. It is only borrowed, because counting a reference would miss the cache. */
+  void stageGranted(Value value) { staged_.push_back(value); }
+
+  /** Keeps the borrowed values alive. Call it before each cycle. */
+  void keepAll() {
+    for (const Value value : staged_) owned_.push_back(tables_.values.keep(value).detach());
+  }
 
   void stageReturn(int client, int agent, int position, bool isDeclined) {
     const Value offered = staged_[position];
-    returns_.push_back({client, agent, offered, tables_.values.keep(offered).detach(), EMPTY, isDeclined});
+    returns_.push_back({client, agent, offered, offered, EMPTY, EMPTY, isDeclined});
   }
 
   /** Records that the client keeps a part of a staged return for a task. */
-  void stageUse(int number, int position);
+  void stageUse(int number, int position) { uses_.push_back({number, staged_[position]}); }
 
   /**
    * Releases the staged returns if all are valid. With `isCheck`, it only validates them. Writes the output of
@@ -41,16 +53,22 @@ class StagedReturns {
   void finish(bool isCheck);
 
  private:
-  void addFilters();
+  struct Use {
+    int32_t number;
+    Value value;
+  };
+
+  int subtractUses();
+  void addFilter(size_t at);
   void prefetchRefusals(size_t at) const;
   void clear();
 
   EngineTables& tables_;
   std::vector<Value> staged_;
+  /** The references that `finish` drops. */
+  std::vector<Value> owned_;
   std::vector<Return> returns_;
-  int useCount_ = 0;
-  /** The number of the first use that did not fit into its return; -1 if all fit. */
-  int misfit_ = -1;
+  std::vector<Use> uses_;
 };
 
 }  // namespace mete

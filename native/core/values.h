@@ -96,6 +96,12 @@ class ValueStore {
     if (static_cast<size_t>(value) + LINE_CELLS < arena_.size()) prefetch(block(value) + LINE_CELLS);
   }
 
+  /** Prefetches the lots after the first cache line. It reads the length, which `prefetchHead` has loaded. */
+  void prefetchLots(Value value) const {
+    const size_t cells = std::min(HEAD + length(value), PREFETCHED_CELLS);
+    for (size_t cell = LINE_CELLS; cell < cells; cell += LINE_CELLS) prefetch(block(value) + cell);
+  }
+
   /** Returns a scratch array for `length` numbers, into which the caller writes the lots for `make`. */
   double* draftFor(size_t length) {
     if (length > draft_.size()) draft_.resize(2 * length);
@@ -164,6 +170,8 @@ class ValueStore {
 
   static constexpr size_t RECENT_VALUES = 4096;
   static constexpr size_t LINE_CELLS = CACHE_LINE / sizeof(double);
+  /** The processor fetches the rest of a longer value by itself. */
+  static constexpr size_t PREFETCHED_CELLS = 8 * LINE_CELLS;
 
   /** A value that had this hash. The table of recent values holds no references, so the value may have been freed. */
   struct Recent {

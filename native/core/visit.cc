@@ -305,7 +305,8 @@ bool Visit::takesWhole(int client) {
   if (client < 0 || !isEligible(client)) return false;
   const Client& c = tables_.roles.clients[client];
   const bool isStated = tables_.demands.states(client);
-  if (!isStated && refusesWhole(client)) return false;
+  if (isStated ? !tables_.agents.hasAtLeast(agent_, tables_.demands.leastOf(client)) : refusesWhole(client))
+    return false;
   if (!wholeReaches(c.minimum)) return false;
   if (!isStated) {
     grantAll(client);
@@ -461,6 +462,7 @@ void Visit::useUp(int client) {
       requests[r].wanted -= taskCut.tasks[r];
       requests[r].allowance -= taskCut.tasks[r];
     }
+    tables_.demands.findLeast(client);
     contention.noteAllowances(client);
   }
 

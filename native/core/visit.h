@@ -63,13 +63,14 @@ struct EngineTables {
       : forest(options.kinds, options.incremental, options.hierarchicalRoles),
         roles(options.kinds),
         agents(options.kinds, values),
+        demands(options.kinds),
         ready(forest, roles, demands),
         refusals(values),
         holds(forest),
         ledger(values, agents, holdings, roles, forest, holds),
         headroom(roles, agents),
         output(values),
-        grants(values, output) {}
+        grants(values) {}
 
   ValueStore values;
   SorterForest forest;

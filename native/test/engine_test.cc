@@ -78,7 +78,7 @@ TEST_F(EngineTest, NamesTheOperationAndItsPosition) {
 TEST_F(EngineTest, RepeatsOnlyAValueOfTheSameProgram) {
   EXPECT_EQ(apply({42, 0, -1, 0, 0, -1, 1, 0, 16, 0, 1, 1, 0}), "accepted");
   EXPECT_EQ(apply({48, 2, 0, 7, Op::SET_AGENT_TOTALS, SAME_VALUE, 1, 0, Op::READ_FREE, 0}), "accepted");
-  EXPECT_EQ(std::vector<double>(engine.output().begin(), engine.output().end()), (std::vector<double>{0, 2, 0, 7}));
+  EXPECT_EQ(engine.output(), (std::vector<double>{0, 2, 0, 7}));
   EXPECT_EQ(apply({48, SAME_VALUE}), "operation 48 at 0 has a bad operand -1");
 }
 

@@ -234,7 +234,9 @@ TEST_F(GrantListTest, WritesAValueOnceInACycleUnlessItHasTasks) {
   grants.add(3, 4, value, Numbers{3, 0});
   grants.add(3, 5, value, {});
   EXPECT_EQ(records(), (std::vector<int32_t>{1, 2, 0, 0, 3, 4, 1, 4, 3, 5, 0, 0}));
-  EXPECT_EQ(tables.output.numbers, (Numbers{2, CPUS, 5, 0, 2, CPUS, 5, 2, 3, 0}));
+  Numbers output(grants.outputLength());
+  grants.writeOutput(output.data());
+  EXPECT_EQ(output, (Numbers{2, CPUS, 5, 0, 2, CPUS, 5, 2, 3, 0}));
 
   grants.clear();
   EXPECT_EQ(grants.count(), 0U);

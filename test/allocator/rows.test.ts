@@ -268,3 +268,21 @@ scenario('a batch update without any known field, and a batch with one hostname,
   allocator.updateAgents(['a'], { domain: null });
   assert.throws(() => allocator.addAgents({ ids: ['b'], total: TASK, hostname: 'h' } as never), /give hostnames/);
 });
+
+scenario('rows whose values exceed the buffer of the engine keep them after a later run', (make) => {
+  const { allocator } = make();
+  const totalOf = (first: number) => {
+    const ranges = Array.from({ length: 3000 }, (_, i) => `${first + 2 * i}-${first + 2 * i}`);
+    return res(`cpus:1;ports:[${ranges.join()}]`);
+  };
+  const runWithAgents = (first: number): OfferRows => {
+    for (let id = first; id < first + 12; id++) allocator.addAgent({ id: String(id), total: totalOf(id) });
+    return allocator.runRows(0);
+  };
+
+  allocator.addFramework({ id: 'f', roles: ['a'] });
+  for (const offers of [runWithAgents(1), runWithAgents(21)]) {
+    assert.equal(offers.count, 12);
+    for (const row of rowsOf(offers)) assert.ok(offers.resources(row).equals(totalOf(Number(offers.agentId(row)))));
+  }
+});

@@ -390,8 +390,9 @@ export class AgentTable {
     return this.available(agent) !== EMPTY;
   }
 
-  hasAtLeast(agent: number, least: Float64Array): boolean {
-    for (let k = 0; k < this.kinds; k++) if (least[k]! > 0 && this.free[k]![agent]! < least[k]!) return false;
+  hasAtLeast(agent: number, least: Float64Array, from = 0): boolean {
+    for (let k = 0; k < this.kinds; k++)
+      if (least[from + k]! > 0 && this.free[k]![agent]! < least[from + k]!) return false;
     return true;
   }
 

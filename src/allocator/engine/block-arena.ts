@@ -2,7 +2,7 @@
  * Allocates blocks of numbers within one array, and reuses freed blocks. Twin of native/core/block_arena.
  *
  * The size of a block is a power of two, and a block is identified by the index of its first cell. The free blocks of
- * each size form a linked list through their first cells. The array may be reallocated whenever a block is taken.
+ * each size form a stack, linked through their first cells. The array may be reallocated whenever a block is taken.
  */
 import { grown } from './grown.js';
 

@@ -2,8 +2,8 @@
  * A multiset of clients for each refusal. Twin of native/core/client_sets.
  *
  * A set is stored as a list if a bitset would take more than `WORDS_PER_CLIENT` words for each member. Memory therefore
- * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks in one array;
- * their lengths are powers of two.
+ * grows with the number of members, not with the number of all clients. Lists and bitsets are blocks, whose lengths are
+ * powers of two. Most sets have few members, so the smallest block is part of the set's own record.
  */
 import { grown } from './grown.js';
 
@@ -12,9 +12,10 @@ const SMALLEST_BLOCK = 4;
 
 /**
  * Each set has four integers: the start of its block, the block's length, the number of distinct members, and 1 if the
- * block is a bitset.
+ * block is a bitset. Its own block follows them.
  */
-const FIELDS = 4;
+const OWN = 4;
+const FIELDS = OWN + SMALLEST_BLOCK;
 const ROOM = 1;
 const SIZE = 2;
 const IS_BITS = 3;
@@ -26,7 +27,7 @@ function powerOfTwoFor(count: number): number {
 export class ClientSets {
   private sets = new Int32Array(0);
   private words = new Int32Array(1024);
-  /** The number of words in all blocks, including the free blocks. */
+  /** The number of words in all larger blocks, including the free ones. */
   wordCount = 0;
   /** The starts of free blocks, by their length. */
   private readonly free = new Map<number, number[]>();
@@ -35,12 +36,20 @@ export class ClientSets {
 
   /** Adds empty sets until there are `count`. */
   reserve(count: number): void {
+    const before = this.sets.length;
     this.sets = grown(Int32Array, this.sets, count * FIELDS);
+    for (let at = before; at < this.sets.length; at += FIELDS) this.reset(at);
+  }
+
+  /** The array that has the set's block. */
+  private wordsOf(at: number): Int32Array {
+    return this.sets[at + ROOM] === SMALLEST_BLOCK ? this.sets : this.words;
   }
 
   has(set: number, client: number): boolean {
-    const { sets, words } = this;
+    const { sets } = this;
     const at = set * FIELDS;
+    const words = this.wordsOf(at);
     const start = sets[at]!;
     if (sets[at + IS_BITS] === 1) {
       const word = client >>> 5;
@@ -70,14 +79,16 @@ export class ClientSets {
 
   /** REQUIRES: the block has room for the client, which is not a member. */
   private insert(at: number, client: number): void {
-    const { sets, words } = this;
+    const { sets } = this;
+    const words = this.wordsOf(at);
     if (sets[at + IS_BITS] === 1) words[sets[at]! + (client >>> 5)]! |= 1 << (client & 31);
     else words[sets[at]! + sets[at + SIZE]!] = client;
     sets[at + SIZE]!++;
   }
 
   private membersOf(at: number): number[] {
-    const { sets, words } = this;
+    const { sets } = this;
+    const words = this.wordsOf(at);
     const start = sets[at]!;
     const members: number[] = [];
     for (let i = 0; members.length < sets[at + SIZE]!; i++) {
@@ -90,23 +101,16 @@ export class ClientSets {
 
   /** Moves the members of a set to a block that also has room for `client`. The new block is a list or a bitset. */
   private grow(at: number, client: number): void {
-    if (this.sets[at + ROOM] === 0) return this.place(at, SMALLEST_BLOCK, false);
-
     const members = this.membersOf(at);
     const size = members.length + 1;
     const bitWords = powerOfTwoFor((members.reduce((a, b) => Math.max(a, b), client) >>> 5) + 1);
     const isBits = size > SMALLEST_BLOCK && bitWords <= size * WORDS_PER_CLIENT;
     const room = Math.max(SMALLEST_BLOCK, isBits ? bitWords : powerOfTwoFor(size));
     this.release(at);
-    this.place(at, room, isBits);
-    for (const member of members) this.insert(at, member);
-  }
-
-  /** Allocates a block of `room` words for an empty set. */
-  private place(at: number, room: number, isBits: boolean): void {
-    this.sets[at] = this.takeBlock(room);
+    if (room > SMALLEST_BLOCK) this.sets[at] = this.takeBlock(room);
     this.sets[at + ROOM] = room;
     this.sets[at + IS_BITS] = isBits ? 1 : 0;
+    for (const member of members) this.insert(at, member);
   }
 
   /** Allocates a block filled with zeros, and returns its start. */
@@ -124,16 +128,26 @@ export class ClientSets {
   private release(at: number): void {
     const { sets, free } = this;
     const room = sets[at + ROOM]!;
-    if (room === 0) return;
-    if (!free.has(room)) free.set(room, []);
-    free.get(room)!.push(sets[at]!);
+    if (room > SMALLEST_BLOCK) {
+      if (!free.has(room)) free.set(room, []);
+      free.get(room)!.push(sets[at]!);
+    }
+    this.reset(at);
+  }
+
+  /** Makes the set an empty list in its own block. */
+  private reset(at: number): void {
+    const { sets } = this;
     for (let field = at; field < at + FIELDS; field++) sets[field] = 0;
+    sets[at] = at + OWN;
+    sets[at + ROOM] = SMALLEST_BLOCK;
   }
 
   remove(set: number, client: number): void {
     if (!this.has(set, client) || this.removeRepetition(set, client)) return;
-    const { sets, words } = this;
+    const { sets } = this;
     const at = set * FIELDS;
+    const words = this.wordsOf(at);
     const start = sets[at]!;
     const size = --sets[at + SIZE]!;
     if (sets[at + IS_BITS] === 1) words[start + (client >>> 5)]! &= ~(1 << (client & 31));

@@ -4,6 +4,7 @@
  */
 import type { AgentSet } from './agent-set.js';
 import type { EngineLot } from './agent-table.js';
+import { grown } from './grown.js';
 import { LotFlag } from './opcodes.js';
 import { type EngineRequest, needOf } from './request.js';
 
@@ -37,6 +38,10 @@ export class DemandTable {
   private readonly gangs = new Set<number>();
   /** Clients that have declined an offer for their demand, and have got none since. */
   readonly declined = new Set<number>();
+  /** For each client that states a demand, and each kind: the least that a waiting task needs. */
+  least = new Float64Array(0);
+
+  constructor(private readonly kinds: number) {}
 
   states(client: number): boolean {
     return this.requests[client] !== undefined;
@@ -53,6 +58,20 @@ export class DemandTable {
     while (this.requests.length < client) this.requests.push(undefined);
     this.requests[client] = requests;
     this.gangs.delete(client);
+    this.findLeast(client);
+  }
+
+  /** Updates `least`. Call it when the wanted tasks of the client have changed. */
+  findLeast(client: number): void {
+    const { kinds } = this;
+    const at = client * kinds;
+    if (at + kinds > this.least.length) this.least = grown(Float64Array, this.least, 2 * (at + kinds));
+
+    for (let k = 0; k < kinds; k++) {
+      let least = Infinity;
+      for (const request of this.of(client)) if (request.wanted > 0) least = Math.min(least, needOf(request, k));
+      this.least[at + k] = least;
+    }
   }
 
   /** Marks the current demand of the client as a gang. */
@@ -93,14 +112,9 @@ export class DemandTable {
   keepLeast(client: number, least: Float64Array, isFirst: boolean): void {
     if (!this.states(client)) return void least.fill(0);
 
-    let isStart = isFirst;
-    for (const request of this.of(client)) {
-      if (request.wanted <= 0) continue;
-      for (let k = 0; k < least.length; k++) {
-        const needed = needOf(request, k);
-        if (isStart || needed < least[k]!) least[k] = needed;
-      }
-      isStart = false;
+    for (let k = 0; k < this.kinds; k++) {
+      const own = this.least[client * this.kinds + k]!;
+      if (isFirst || own < least[k]!) least[k] = own;
     }
   }
 

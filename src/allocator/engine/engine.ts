@@ -99,6 +99,8 @@ export interface AllocationEngine {
    * number of tasks granted for each request.
    */
   readonly amounts: Float64Array;
+  /** Returns an array that begins with the first `length` of `amounts`, and never changes. It can save a copy. */
+  takeAmounts?(length: number): Float64Array;
   /**
    * Replaces `ops` by an empty buffer for `length` numbers. Only resources with very long lists of ranges need this.
    */

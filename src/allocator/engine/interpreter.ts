@@ -8,6 +8,7 @@ import type { Cycle } from './cycle.js';
 import { LEDGER_OPERATIONS } from './ledger-operations.js';
 import { type Handler, Operands } from './operands.js';
 import { SORTER_OPERATIONS } from './sorter-operations.js';
+import type { StagedReturns } from './staged-returns.js';
 import type { EngineTables } from './tables.js';
 
 const HANDLERS: Handler[] = [];
@@ -25,6 +26,10 @@ export class Interpreter {
 
   constructor(tables: EngineTables, cycle: Cycle, kinds: number) {
     this.operands = new Operands(tables, cycle, kinds);
+  }
+
+  get returns(): StagedReturns {
+    return this.operands.returns;
   }
 
   apply(ops: Float64Array, length: number): void {

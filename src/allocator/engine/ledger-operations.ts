@@ -67,7 +67,7 @@ function stageValue(p: Operands): void {
 
 function stageGranted(p: Operands): void {
   const { granted } = p.tables.grants;
-  p.returns.stageValue(p.tables.values.keep(granted[p.integer(0, granted.length)]!));
+  p.returns.stageGranted(granted[p.integer(0, granted.length)]!);
 }
 
 function stageReturn(p: Operands): void {

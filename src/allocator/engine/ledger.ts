@@ -153,9 +153,10 @@ export class Ledger {
 
   /**
    * Frees the unused parts of all returns, or of none if one is not held. The result is that of `countHeld`. The first
-   * pass changes only the holdings, so it is easy to undo. The second one cannot fail.
+   * pass changes only the holdings, so it is easy to undo. The second one cannot fail, and calls `onFreed` with the
+   * position of each return.
    */
-  release(returns: ReturnList): number {
+  release(returns: ReturnList, onFreed: (at: number) => void): number {
     const held = this.subtractAll(returns);
     if (held < returns.count) {
       this.restore(returns, held);
@@ -164,8 +165,9 @@ export class Ledger {
 
     const { client, agent, unused, heldBefore } = returns;
     for (let at = 0; at < held; at++) {
-      this.tables.values.drop(heldBefore[at]!);
       if (unused[at] !== EMPTY) this.freeSubtracted(client[at]!, agent[at]!, unused[at]!);
+      onFreed(at);
+      this.tables.values.drop(heldBefore[at]!);
     }
     this.recountReleased();
     return held;
@@ -206,8 +208,7 @@ export class Ledger {
     const unused = returns.unused[at]!;
     if (values.isSame(held, unused) && unused === returns.offered[at]) {
       // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
-      returns.unused[at] = values.keep(held);
-      values.drop(unused);
+      returns.unused[at] = held;
     } else if (!values.contains(held, returns.offered[at]!)) {
       return false;
     }

@@ -16,10 +16,13 @@ type ReturnTables = Pick<EngineTables, 'ledger' | 'output' | 'refusals' | 'value
 export class StagedReturns {
   valueCount = 0;
   private staged = new Int32Array(16);
+  /** The references that `finish` drops. */
+  private owned = new Int32Array(16);
+  private ownedCount = 0;
   private readonly returns = new ReturnList();
+  /** Each use has two integers: the number of its return, and its value. */
+  private uses = new Int32Array(16);
   private useCount = 0;
-  /** The number of the first use that did not fit into its return; -1 if all fit. */
-  private misfit = -1;
 
   constructor(private readonly tables: ReturnTables) {}
 
@@ -31,24 +34,36 @@ export class StagedReturns {
    * Stages a value, and takes over the caller's reference to it. Returns and uses refer to the value by its position.
    */
   stageValue(value: number): void {
+    this.stageGranted(value);
+    this.own(value);
+  }
+
+  /** Stages a value of the last cycle. It is only borrowed, because counting a reference would miss the cache. */
+  stageGranted(value: number): void {
     if (this.valueCount === this.staged.length) this.staged = grown(Int32Array, this.staged, 2 * this.valueCount);
     this.staged[this.valueCount++] = value;
   }
 
+  /** Keeps the borrowed values alive. Call it before each cycle. */
+  keepAll(): void {
+    for (let at = 0; at < this.valueCount; at++) this.own(this.tables.values.keep(this.staged[at]!));
+  }
+
+  private own(value: number): void {
+    if (this.ownedCount === this.owned.length) this.owned = grown(Int32Array, this.owned, 2 * this.ownedCount);
+    this.owned[this.ownedCount++] = value;
+  }
+
   stageReturn(client: number, agent: number, position: number, isDeclined: number): void {
-    this.returns.add(client, agent, this.tables.values.keep(this.staged[position]!), isDeclined);
+    this.returns.add(client, agent, this.staged[position]!, isDeclined);
   }
 
   /** Records that the client keeps a part of a staged return for a task. */
   stageUse(number: number, position: number): void {
-    const { values } = this.tables;
-    const unused = this.returns.unused[number]!;
-    const used = this.staged[position]!;
-    if (this.misfit < 0 && !values.contains(unused, used)) this.misfit = this.useCount;
-
-    this.returns.unused[number] = values.minus(unused, used);
-    values.drop(unused);
-    this.useCount++;
+    const at = 2 * this.useCount++;
+    if (at === this.uses.length) this.uses = grown(Int32Array, this.uses, 2 * at);
+    this.uses[at] = number;
+    this.uses[at + 1] = this.staged[position]!;
   }
 
   /**
@@ -57,37 +72,51 @@ export class StagedReturns {
    */
   finish(isCheck: boolean): void {
     const { ledger, output } = this.tables;
-    const mayRelease = !isCheck && this.misfit < 0;
-    const held = mayRelease ? ledger.release(this.returns) : ledger.countHeld(this.returns);
-
     output.clear();
-    if (held < this.count) {
-      output.pushPair(ReleaseVerdict.NOT_HELD, held);
-    } else if (this.misfit >= 0) {
-      output.pushPair(ReleaseVerdict.MISFIT, this.misfit);
-    } else {
-      output.pushPair(ReleaseVerdict.VALID, this.count);
-      if (mayRelease) this.addFilters();
-    }
+    output.pushPair(ReleaseVerdict.VALID, this.count);
+
+    const misfit = this.subtractUses();
+    const mayRelease = !isCheck && misfit < 0;
+    const held = mayRelease ? ledger.release(this.returns, this.addFilter) : ledger.countHeld(this.returns);
+
+    if (held < this.count || misfit >= 0) output.clear();
+    if (held < this.count) output.pushPair(ReleaseVerdict.NOT_HELD, held);
+    else if (misfit >= 0) output.pushPair(ReleaseVerdict.MISFIT, misfit);
     this.clear();
   }
 
-  /** Adds a filter for the unused part of each declined return. Writes its refusal, or -1 for a return without one. */
-  private addFilters(): void {
-    const { output, refusals } = this.tables;
-    const { count, client, agent, unused, isDeclined } = this.returns;
-    for (let at = 0; at < count; at++) {
-      const isFiltered = isDeclined[at] === 1 && unused[at] !== EMPTY;
-      output.push(isFiltered ? refusals.addFilter(client[at]!, agent[at]!, unused[at]!) : -1);
+  /** Subtracts the uses from their returns. The result is the number of the first use that does not fit, or -1. */
+  private subtractUses(): number {
+    const { values } = this.tables;
+    const { unused, rest } = this.returns;
+    for (let use = 0; use < this.useCount; use++) {
+      const number = this.uses[2 * use]!;
+      const used = this.uses[2 * use + 1]!;
+      if (!values.contains(unused[number]!, used)) return use;
+
+      const before = rest[number]!;
+      unused[number] = rest[number] = values.minus(unused[number]!, used);
+      values.drop(before);
     }
+    return -1;
   }
+
+  /** Adds a filter for the unused part of a freed return, if that is declined. Writes its refusal, or -1. */
+  private readonly addFilter = (at: number): void => {
+    const { output, refusals, values } = this.tables;
+    const { client, agent, unused, rest, isDeclined } = this.returns;
+    const isFiltered = isDeclined[at] === 1 && unused[at] !== EMPTY;
+    output.push(isFiltered ? refusals.addFilter(client[at]!, agent[at]!, unused[at]!) : -1);
+    values.drop(rest[at]!);
+    rest[at] = EMPTY;
+  };
 
   private clear(): void {
     const { values } = this.tables;
     const { returns } = this;
-    while (returns.count > 0) values.drop(returns.unused[--returns.count]!);
-    while (this.valueCount > 0) values.drop(this.staged[--this.valueCount]!);
+    while (returns.count > 0) values.drop(returns.rest[--returns.count]!);
+    while (this.ownedCount > 0) values.drop(this.owned[--this.ownedCount]!);
+    this.valueCount = 0;
     this.useCount = 0;
-    this.misfit = -1;
   }
 }

@@ -50,7 +50,7 @@ export class TypeScriptEngine implements AllocationEngine {
     const roles = new RoleTable(options.kinds);
     const values = new ValueStore(new DescriptorTable());
     const agents = new AgentTable(options.kinds, values);
-    const demands = new DemandTable();
+    const demands = new DemandTable(options.kinds);
     const output = new Output(values);
     const holdings = new HoldingTable();
     const holds = new SharedHolds(forest);
@@ -102,6 +102,7 @@ export class TypeScriptEngine implements AllocationEngine {
     this.mustBeOpen();
     if (length !== 0) this.apply(length);
     if (!Number.isSafeInteger(run) || run < 0) throw new RangeError(`run ${run} is not a natural number`);
+    this.interpreter.returns.keepAll();
     this.cycleOfTables.start(run, allAgents);
     return this.tables.grants.count;
   }

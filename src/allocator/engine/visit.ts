@@ -350,10 +350,11 @@ export class Visit {
    */
   protected takesWhole(client: number): boolean {
     if (client < 0 || !this.isEligible(client)) return false;
-    const { roles, demands } = this.tables;
+    const { agents, roles, demands } = this.tables;
     const { agent } = this;
     const isStated = demands.states(client);
-    if (!isStated && this.refusesWhole(client)) return false;
+    if (isStated ? !agents.hasAtLeast(agent, demands.least, client * agents.kinds) : this.refusesWhole(client))
+      return false;
     if (!this.wholeReaches(roles.clientMinimum[client]!)) return false;
     if (!isStated) {
       this.grantAll(client);
@@ -515,6 +516,7 @@ export class Visit {
       requests[r]!.wanted -= this.taskCut.tasks[r]!;
       requests[r]!.allowance -= this.taskCut.tasks[r]!;
     }
+    if (requests.length > 0) demands.findLeast(client);
     this.contention.noteAllowances(client);
 
     if (roles.clientRoom[client] === 0 || !demands.isWaiting(client)) ready.updateClient(client);

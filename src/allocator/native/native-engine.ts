@@ -16,9 +16,8 @@ export class NativeEngine implements AllocationEngine {
   readonly kinds: number;
   ops = new Float64Array(OPS_CAPACITY);
   grants = new Int32Array(256 * GRANT_STRIDE);
-  /** The buffer with the latest output: `ops` if the output fitted there, otherwise `output`. */
+  /** The buffer with the latest output: `ops` if the output fitted there, otherwise an array of its own. */
   amounts = this.ops;
-  private output = new Float64Array(1024);
   private readonly native: NativeFunctions;
 
   /** Throws a RangeError for invalid options. */
@@ -45,6 +44,10 @@ export class NativeEngine implements AllocationEngine {
     return count >= 0 ? count : this.fetchMore(-1 - count);
   }
 
+  takeAmounts(length: number): Float64Array {
+    return this.amounts === this.ops ? this.ops.slice(0, length) : this.amounts;
+  }
+
   /** Enlarges the buffers for `count` grants and copies them. */
   private fetchMore(count: number): number {
     if (count * GRANT_STRIDE > this.grants.length) {
@@ -55,11 +58,10 @@ export class NativeEngine implements AllocationEngine {
   }
 
   private fetchOutput(): void {
+    // The engine overwrites all of the array, so it need not be cleared first.
     const length = this.native.outputLength();
-    if (length > this.output.length) this.output = new Float64Array(Math.max(length, this.output.length * 2));
-
-    this.native.fetchOutput(this.output);
-    this.amounts = this.output;
+    this.amounts = new Float64Array(Buffer.allocUnsafeSlow(length * Float64Array.BYTES_PER_ELEMENT).buffer, 0, length);
+    this.native.fetchOutput(this.amounts);
   }
 
   sort(root: number, out: Int32Array): number {

@@ -41,7 +41,8 @@ export class OfferedValues {
       return new OfferedValues(unpacked, { numbers: null, offsets, codec, run });
     }
 
-    const numbers = amounts.slice(0, valueEnd(amounts, offsets.at(-1)!));
+    const end = valueEnd(amounts, offsets.at(-1)!);
+    const numbers = program.engine.takeAmounts?.(end) ?? amounts.slice(0, end);
     return new OfferedValues(new Array<Resources | undefined>(offsets.length), { numbers, offsets, codec, run });
   }
 

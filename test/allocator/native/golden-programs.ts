@@ -250,6 +250,14 @@ function ledger(): string {
   script.answers([1, 0], Op.RELEASE_CLIENT, 1);
   script.answers([0, ...withPorts(1000, 6, 6)], Op.READ_FREE, 0);
   script.answers([0], Op.REMOVE_AGENT, 0, Op.COUNT_HOLDINGS, 0);
+
+  // A staged value of a grant outlives its agent and its cycle, but not the release.
+  script.apply(Op.SET_AGENT, 0, 2, 1, 0, ...setTotal(0, whole));
+  assert.match(script.step({ kind: 'cycle', run: 3, all: true }), /^grants 1\n/);
+  script.apply(Op.STAGE_GRANTED, 0, Op.REMOVE_AGENT, 0);
+  script.grants(4);
+  assert.match(script.step({ kind: 'apply', program: [Op.READ_MEMORY] }), /^ok 1 /);
+  assert.match(script.step({ kind: 'apply', program: [Op.RELEASE, 0, Op.READ_MEMORY] }), /^ok 0 /);
   return script.text();
 }
 
