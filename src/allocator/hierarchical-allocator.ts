@@ -80,6 +80,7 @@ import {
   checkOffer,
   isOffer,
   recoverOffers,
+  recoverOpen,
   recoverResources,
   recoverRows,
   releaseTasks,
@@ -294,7 +295,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
     checkFilters(filters);
     checkFlag('isUnused', isUnused);
     // The names of an open offer are valid. Checking them would read the strings, which misses the CPU cache.
-    if (this.returns.defer(frameworkId, agentId, role, resources, filters)) return;
+    const row = this.returns.openRows.find(frameworkId, agentId, role, resources);
+    if (row >= 0 && recoverOpen(this.returns, row, resources, filters, isUnused)) return;
 
     checkId('frameworkId', frameworkId);
     checkId('agentId', agentId);

@@ -2,7 +2,8 @@
 import type { Attribute } from '../resources/attributes.js';
 import type { Quantities } from '../resources/quantities.js';
 import type { Resources } from '../resources/resources.js';
-import type { OfferedTasks } from './demand/offered-tasks.js';
+import type { Need } from './program/program.js';
+import type { Doubt, OfferedTasks } from './demand/offered-tasks.js';
 import type { ConstrainedAgent, OfferConstraintsFilter } from './filters/offer-constraints.js';
 import type { SorterTree, TreeNode } from './roles/sorter-tree.js';
 import type { WindowedClient } from './filters/windows.js';
@@ -234,7 +235,17 @@ export type InverseOfferResponse = 'ACCEPT' | 'DECLINE';
 export interface RequestRecord extends DemandState {
   /** Whether its constraints exclude an agent; null without constraints. */
   readonly excludes: ((agent: ConstrainedAgent & { readonly id: string }) => boolean) | null;
+  /** The entries of `resources`, which are faster to read than the map. */
+  readonly needs: readonly Need[];
   wanted: number;
+  /** The reported launches. */
+  launched: number;
+  /** How many more tasks are offered than wait, because some were launched on other offers. */
+  surplus: number;
+  /** See demand/alike-requests.ts. */
+  doubt: Doubt;
+  /** The tasks that are offered beyond `count`, because its launches may have been those of another request. */
+  spare: number;
   /** Only requests with a duration have an identity. */
   identity?: RequestIdentity;
 }
@@ -276,7 +287,7 @@ export interface Client extends WindowedClient {
   readonly node: TreeNode;
   /** The requests that the client waits for, or null if it states no demand. */
   demand: readonly RequestRecord[] | null;
-  /** What became of the tasks of `demand`; null until one is offered. */
+  /** The open offers for `demand`; null until a task is offered. */
   offered: OfferedTasks<RequestRecord> | null;
   /** Whether an offer for its demand came back unused, and it has got none since. */
   hasDeclined: boolean;
@@ -317,8 +328,8 @@ export interface FrameworkRecord {
   /** The JSON the constraints came from, for snapshots. */
   constraintsSource: unknown;
   readonly clients: Map<string, Client>;
-  /** One of the framework's clients, cached to save a map lookup, since most frameworks have only one role. */
-  usualClient: Client | null;
+  /** The number of one of the framework's clients, or -1. It saves a map lookup, as most have only one role. */
+  usualClient: number;
   readonly inverseFilters: Map<string, InverseFilter[]>;
 }
 

@@ -24,7 +24,9 @@ const WHOLE = [16_000, 64_000];
 /** Values in packed form: the whole agent, and a rest of memory. */
 const PACKED_WHOLE = Float64Array.of(4, 0, 16_000, 1, 64_000);
 const PACKED_REST = Float64Array.of(2, 1, 10);
-const TASK = [[0, 1000]] as const;
+const MINIMUM = [[0, 1000]] as const;
+const MET_DEMAND = [{ constraint: -1, wanted: 0, needs: [{ name: 'cpus', amountMilli: 1000 }] }];
+const KINDS = { kindIfKnown: () => 0 };
 
 export class Crowd {
   readonly program: EngineProgram;
@@ -34,7 +36,7 @@ export class Crowd {
     const program = new EngineProgram(factory({ kinds: 2, seed: 1, incremental: true, ...SORTERS }));
     this.program = program;
     program.setTotals(WHOLE.map((amount) => amount * size.agents));
-    program.setMinimum(0, [TASK]);
+    program.setMinimum(0, [MINIMUM]);
     program.setMaxHashed(64);
     this.addClients(size, situation);
     for (const kind of [0, 1]) program.defineDescriptor(kind, { kind, flags: 0, role: -1, unit: 1, key: [kind] });
@@ -88,7 +90,7 @@ export class Crowd {
 
       if (client === ASKING) program.hold(client, 1, 1, WHOLE, WHOLE);
       else if (situation === 'no room') program.setRoom(client, 0);
-      else if (situation === 'met demand') program.setDemand(client, [{ constraint: -1, wanted: 0, entries: TASK }]);
+      else if (situation === 'met demand') program.setDemand(client, MET_DEMAND, KINDS);
       else if (situation === 'suppressed') program.setNodeState(node, NodeState.INACTIVE);
     }
   }

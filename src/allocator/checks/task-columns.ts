@@ -1,7 +1,7 @@
 /** Checks and reads tasks that are given as columns. */
 import { invalid } from '../../base/errors.js';
 import { describeBare } from '../../resources/descriptor.js';
-import { compareLots, makeLot } from '../../resources/lot.js';
+import { type Lot, makeLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 import { NO_ITEMS } from '../../resources/sets.js';
 import type { EndedTasks, LaunchedTasks, TaskColumns } from '../model.js';
@@ -9,7 +9,7 @@ import { checkId, checkResources } from './basic-checks.js';
 import { checkObject, checkText } from './input-checks.js';
 
 /** Stands for a task without a port. */
-const NO_PORT = -1;
+export const NO_PORT = -1;
 
 const PORTS = describeBare('ports', 'RANGES');
 
@@ -27,19 +27,31 @@ export function checkEndedTasks(tasks: EndedTasks): void {
 }
 
 /** Returns the resources of one task, including its port. */
-export function taskAt({ resources, ports }: TaskColumns, task: number): Resources {
-  return withPort(resources[task]!, ports?.[task] ?? NO_PORT);
+export function taskAt(tasks: TaskColumns, task: number): Resources {
+  return withPort(tasks.resources[task]!, portAt(tasks, task));
+}
+
+export function portAt({ ports }: TaskColumns, task: number): number {
+  return ports?.[task] ?? NO_PORT;
+}
+
+export function portLot(port: number): Lot {
+  return makeLot(PORTS, 0, [port, port], NO_ITEMS, 1);
+}
+
+/** Whether a port would be a new, last lot of these resources. The usual names sort before `ports`. */
+export function sortsBeforePorts({ lots }: Resources): boolean {
+  return lots.length > 0 && lots[lots.length - 1]!.descriptor.key < PORTS.key;
 }
 
 /** Adds one unreserved port, unless it is -1. */
 export function withPort(resources: Resources, port: number): Resources {
   if (port === NO_PORT) return resources;
 
-  // The usual names sort before `ports`, so the lists need no merge.
-  const { lots } = resources;
-  const lot = makeLot(PORTS, 0, [port, port], NO_ITEMS, 1);
-  const isLast = lots.length > 0 && compareLots(lots[lots.length - 1]!, lot) < 0;
-  return isLast ? Resources.ofNormal([...lots, lot]) : resources.plus(Resources.ofNormal([lot]));
+  const lot = portLot(port);
+  return sortsBeforePorts(resources)
+    ? Resources.ofNormal([...resources.lots, lot])
+    : resources.plus(Resources.ofNormal([lot]));
 }
 
 export function checkPort(field: string, port: unknown): void {

@@ -10,37 +10,37 @@ import type { OfferedTasks } from './offered-tasks.js';
 type Offered = OfferedTasks<RequestRecord>;
 
 /** The tasks of a request that are not counted as launched. */
-function waitingOf({ demand, launched }: Offered, index: number): number {
-  return Math.max(0, demand[index]!.count - launched[index]!);
+function waitingOf({ count, launched }: RequestRecord): number {
+  return Math.max(0, count - launched);
 }
 
 /** The other requests whose launches may have been confused with those of this one. */
 function confusedWith(offered: Offered, index: number): number[] {
-  const { demand, doubts } = offered;
-  if (doubts[index] === 'none') return [];
+  const { demand } = offered;
+  const { doubt, priority = 0 } = demand[index]!;
+  if (doubt === 'none') return [];
 
-  const { priority = 0 } = demand[index]!;
-  return offered.sizes
-    .alike(index)
-    .filter((other) => other !== index && doubts[other] !== 'none' && (demand[other]!.priority ?? 0) === priority);
+  const isConfused = (other: RequestRecord): boolean => other.doubt !== 'none' && (other.priority ?? 0) === priority;
+  return offered.sizes.alike(index).filter((other) => other !== index && isConfused(demand[other]!));
 }
 
 /**
  * Notes that a launch could be of any of these requests. A demand with a gang is left alone, because a spare task
  * without room would hold the gang up.
  */
-export function noteAmbiguous({ demand, doubts }: Offered, matching: readonly number[]): void {
+export function noteAmbiguous({ demand }: Offered, matching: readonly number[]): void {
   if (matching.length < 2 || demand.some(({ gang }) => gang === true)) return;
 
   for (const index of matching) {
-    if (doubts[index] === 'none' && !isPlanned(demand[index]!)) doubts[index] = 'ambiguous';
+    const request = demand[index]!;
+    if (request.doubt === 'none' && !isPlanned(request)) request.doubt = 'ambiguous';
   }
 }
 
 /** The requests for which a launch counts if the matching ones have no tasks left: declined ones first. */
 export function overcounted(offered: Offered, matching: readonly number[]): number[] {
   const others = [...new Set(matching.flatMap((index) => confusedWith(offered, index)))];
-  const isDeclined = (index: number): boolean => offered.doubts[index] === 'declined';
+  const isDeclined = (index: number): boolean => offered.demand[index]!.doubt === 'declined';
   return [...others.filter(isDeclined), ...others.filter((index) => !isDeclined(index))];
 }
 
@@ -55,29 +55,30 @@ export function updateSpares(
   declined: readonly number[],
   changes: number[],
 ): void {
-  const { demand, doubts, launched, spare } = offered;
+  const { demand } = offered;
   const setSpare = (index: number, tasks: number): void => {
-    changes[index]! += tasks - spare[index]!;
-    spare[index] = tasks;
+    changes[index]! += tasks - demand[index]!.spare;
+    demand[index]!.spare = tasks;
   };
 
   for (const index of declined) {
     setSpare(index, 0);
-    const waiting = waitingOf(offered, index);
-    if (agent === undefined || waiting === 0 || doubts[index] === 'none') continue;
+    const request = demand[index]!;
+    const waiting = waitingOf(request);
+    if (agent === undefined || waiting === 0 || request.doubt === 'none') continue;
 
-    doubts[index] = 'declined';
+    request.doubt = 'declined';
     for (const other of confusedWith(offered, index)) {
-      if (demand[other]!.excludes?.(agent) !== true) continue;
-      setSpare(other, Math.max(spare[other]!, Math.min(waiting, launched[other]!)));
+      const { excludes, launched, spare } = demand[other]!;
+      if (excludes?.(agent) === true) setSpare(other, Math.max(spare, Math.min(waiting, launched)));
     }
   }
 
-  spare.forEach((tasks, index) => {
-    if (tasks === 0) return;
+  demand.forEach(({ spare }, index) => {
+    if (spare === 0) return;
 
-    const suspects = confusedWith(offered, index).filter((other) => doubts[other] === 'declined');
-    const most = suspects.reduce((sum, other) => sum + waitingOf(offered, other), 0);
-    setSpare(index, Math.min(tasks, most));
+    const suspects = confusedWith(offered, index).filter((other) => demand[other]!.doubt === 'declined');
+    const most = suspects.reduce((sum, other) => sum + waitingOf(demand[other]!), 0);
+    setSpare(index, Math.min(spare, most));
   });
 }

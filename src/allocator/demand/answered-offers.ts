@@ -5,12 +5,11 @@ import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, PlannedOffer, RequestRecord, ReturnedOffer } from '../model.js';
 import { holds } from '../offers/holdings.js';
-import { clientIn } from '../roles/client-columns.js';
 import { countOffer } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 import { noteAmbiguous, overcounted, updateSpares } from './alike-requests.js';
 import { countTasks, isPlanned, setDeclined } from './demand.js';
-import { changeWanted, mostWanted } from './demand-changes.js';
+import { balanceOf, changeWanted, mostWanted } from './demand-changes.js';
 import { offeredTasksOf } from './new-offers.js';
 import type { CountedOffer, OfferedTasks } from './offered-tasks.js';
 import { roomIn } from './task-sizes.js';
@@ -79,7 +78,7 @@ function countLaunches(state: AllocatorState, client: Client, { agentId, offers,
   const launched = tasksOfLaunches(offered, agent, launches, cut);
   if (launched === null) return false;
 
-  launched.forEach((count, index) => (offered.launched[index]! += count));
+  launched.forEach((count, index) => (offered.demand[index]!.launched += count));
   const changes = cut.map((count, index) => count - launched[index]!);
 
   const hasRoom = (index: number): boolean =>
@@ -107,11 +106,11 @@ export function countFailedLaunch(state: AllocatorState, client: Client, agentId
     const requests = positiveIn(cut);
     if (!offered.sizes.areEqual(requests)) return;
 
-    const request = requests.find((index) => offered.launched[index]! < offered.demand[index]!.count);
+    const request = requests.find((index) => offered.demand[index]!.launched < offered.demand[index]!.count);
     failed = cut.map((_, index) => (index === request ? 1 : 0));
   }
 
-  failed.forEach((count, index) => (offered.launched[index]! += count));
+  failed.forEach((count, index) => (offered.demand[index]!.launched += count));
   const changes = failed.map((count) => -count);
   changeWanted(state, client, changes);
 }
@@ -138,12 +137,13 @@ function tasksOfLaunches(
   launches: readonly Launch[],
   cut: readonly number[],
 ): number[] | null {
-  const { demand, launched } = offered;
+  const { demand } = offered;
   const tasks = demand.map(() => 0);
 
   // The tasks of a gang start only on its own offers.
   const isGang = (index: number): boolean => demand[index]!.gang === true;
-  const waitingOf = (index: number): number => (isGang(index) ? cut[index]! : demand[index]!.count - launched[index]!);
+  const waitingOf = (index: number): number =>
+    isGang(index) ? cut[index]! : demand[index]!.count - demand[index]!.launched;
   const mayLaunch = (index: number): boolean =>
     (!isGang(index) || cut[index] !== 0) && (agent === undefined || demand[index]!.excludes?.(agent) !== true);
   const requestsOfSize = (resources: Resources): number[] => offered.sizes.sizedAs(resources).filter(mayLaunch);
@@ -199,20 +199,26 @@ function isOfOneSize(offered: OfferedTasks<RequestRecord>, { planned }: OfferPar
 /** Counts as many launches as the offer has lost room for. REQUIRES: `isOfOneSize`. */
 function countRest(state: AllocatorState, client: Client, offer: CountedOffer, rest: Resources): void {
   const offered = client.offered!;
-  const request = offered.demand[positiveIn(offer.tasks)[0] ?? 0]!;
-  const launches = roomIn(offer.resources, request) - roomIn(rest, request);
-  let unused = offer.tasks.reduce((sum, count) => sum + count, -launches);
-  const returned = offer.tasks.map((count) => {
-    const tasks = Math.max(0, Math.min(count, unused));
-    unused -= tasks;
-    return tasks;
-  });
+  const { resources, tasks } = offer;
+  const first = tasks.findIndex((count) => count > 0);
+  const request = offered.demand[Math.max(0, first)]!;
+  let unused = tasks.reduce((sum, count) => sum + count, roomIn(rest, request) - roomIn(resources, request));
+  const returned = tasks.slice();
+  for (let index = 0; index < tasks.length; index++) {
+    returned[index] = Math.max(0, Math.min(tasks[index]!, unused));
+    unused -= returned[index]!;
+    tasks[index]! -= returned[index]!;
+  }
 
   // The offer stays, because more of it may come back.
-  offer.resources = offer.resources.minus(rest);
-  offer.tasks = offer.tasks.map((count, index) => count - returned[index]!);
+  offer.resources = resources.minus(rest);
   offered.isReported = false;
   if (changeWanted(state, client, returned)) noteDeclined(state, client);
+}
+
+/** Whether `checkCountable` accepts every return of the client. */
+export function isAnyPartCountable({ reportsLaunches }: AllocatorState, { offered }: Client): boolean {
+  return reportsLaunches || offered?.hasSeveralSizes !== true;
 }
 
 /**
@@ -222,7 +228,7 @@ function countRest(state: AllocatorState, client: Client, offer: CountedOffer, r
 export function checkCountable(state: AllocatorState, returned: ReturnedOffer): void {
   const { frameworkId, agentId, role, resources } = returned;
   const framework = state.reportsLaunches ? undefined : state.frameworks.get(frameworkId);
-  const client = framework && clientIn(framework, role);
+  const client = framework && state.clients.of(framework, role);
   if (client?.offered == null || isOfOneSize(client.offered, returned)) return;
 
   const offers = client.offered.on(agentId);
@@ -284,8 +290,8 @@ function wantAgain(state: AllocatorState, client: Client, agentId: string, part:
 
   const offered = offeredTasksOf(state, client);
   const isAny = planned === undefined && demand.every(isPlanned);
-  const tasks = offered.sizes.take(resources, state.agents.get(agentId), ({ identity }, index) => {
-    return isAny || identity?.serial === planned?.serial ? mostWanted(client, index) - offered.balanceOf(index) : 0;
+  const tasks = offered.sizes.take(resources, state.agents.get(agentId), (request) => {
+    return isAny || request.identity?.serial === planned?.serial ? mostWanted(client, request) - balanceOf(request) : 0;
   });
   if (changeWanted(state, client, tasks)) noteDeclined(state, client);
 }

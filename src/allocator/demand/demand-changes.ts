@@ -25,25 +25,28 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   if (demand !== null) state.windows.close(client, state.program);
 }
 
-/** The tasks of a request that would be wanted if no offer were open. REQUIRES: `client.offered` is set. */
-export function mostWanted({ offered, gang }: Client, index: number): number {
-  const request = offered!.demand[index]!;
+/** The tasks of a request that would be wanted if no offer were open. */
+export function mostWanted({ gang }: Client, request: RequestRecord): number {
   const held = gang?.request === request ? gang.heldTasks : 0;
-  return request.count + offered!.spare[index]! - offered!.launched[index]! - held;
+  return request.count + request.spare - request.launched - held;
+}
+
+/** The wanted tasks of a request, less its surplus. */
+export function balanceOf({ wanted, surplus }: RequestRecord): number {
+  return wanted - surplus;
 }
 
 /**
  * Adds to the wanted tasks of each request. What would make them negative is kept as its surplus. Returns whether any
- * change is positive. REQUIRES: `client.offered` is set.
+ * change is positive. REQUIRES: the client states a demand.
  */
 export function changeWanted(state: AllocatorState, client: Client, changes: readonly number[]): boolean {
   if (changes.every((change) => change === 0)) return false;
 
-  const offered = client.offered!;
-  offered.demand.forEach((request, index) => {
-    const balance = Math.min(offered.balanceOf(index) + changes[index]!, mostWanted(client, index));
+  client.demand!.forEach((request, index) => {
+    const balance = Math.min(balanceOf(request) + changes[index]!, mostWanted(client, request));
     request.wanted = Math.max(0, balance);
-    offered.surplus[index] = Math.max(0, -balance);
+    request.surplus = Math.max(0, -balance);
   });
   refreshGang(state, client);
   sendDemand(state, client);

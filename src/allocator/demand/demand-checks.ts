@@ -87,7 +87,18 @@ export function checkRequest(field: string, value: unknown, compile: CompileCons
     constraints === undefined ? null : compile(constraints, `${field}.constraints`),
     agentId,
   );
-  const record = { resources: sharedSize(resources), count, excludes, wanted: count };
+  const size = sharedSize(resources);
+  const record: RequestRecord = {
+    resources: size.resources,
+    needs: size.needs,
+    count,
+    excludes,
+    wanted: count,
+    launched: 0,
+    surplus: 0,
+    doubt: 'none',
+    spare: 0,
+  };
   if ((constraints ?? agentId ?? gang ?? near ?? priority ?? durationMs ?? id) === undefined) return record;
 
   const isGang = gang === true ? gang : undefined;
@@ -108,7 +119,8 @@ function checkResources(field: string, resources: unknown): asserts resources is
   if (resources.size > MAX_NAMES) {
     throw exceeded(field, resources.size, MAX_NAMES, 'names', 'name only what one task needs');
   }
-  for (const [name, amount] of resources as Map<unknown, unknown>) {
+  for (const name of (resources as Map<unknown, unknown>).keys()) {
+    const amount: unknown = resources.get(name);
     if (typeof name !== 'string' || name === '') {
       throw invalid(field, name, 'it is not the name of a resource', 'give a non-empty string');
     }

@@ -5,15 +5,10 @@
  */
 import { defined } from '../../base/defined.js';
 import { releaseMask, maskOfRequest } from '../filters/exclusion-masks.js';
-import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
-import type { ProgramRequest } from '../program/program.js';
 import { tierOf } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
-
-/** Replaces the need for a resource name that the engine does not know. No agent can satisfy this huge amount. */
-const NEVER = [0, 2 ** 60] as const;
 
 /** Whether the scheduler serves this request, rather than the engine. */
 export function isPlanned({ identity }: RequestRecord): boolean {
@@ -28,17 +23,15 @@ export function sendDemand(state: AllocatorState, client: Client): void {
 
 function sendRequests(state: AllocatorState, client: Client): void {
   const { awaitingKinds, encoding, program } = state;
-  awaitingKinds.delete(client);
   updatePriority(state, client);
   const open = openTasks(client, client.gang?.collects ?? false);
   const requests = client.demand?.map((request, i) => {
-    const mask = open[i] === 0 ? -1 : maskOfRequest(state, request, client.gang?.value ?? '');
-    const encoded = encodeRequest(encoding, request, open[i]!, mask);
-    if (encoded.entries.includes(NEVER)) awaitingKinds.set(client, encoding.kindCount);
-    return encoded;
+    const constraint = open[i] === 0 ? -1 : maskOfRequest(state, request, client.gang?.value ?? '');
+    return { constraint, wanted: open[i]!, needs: request.needs };
   });
   state.families.areNeeded ||= open.some((tasks) => tasks > 0);
-  program.setDemand(client.index, requests ?? null);
+  if (awaitingKinds.size > 0) awaitingKinds.delete(client);
+  if (!program.setDemand(client.index, requests ?? null, encoding)) awaitingKinds.set(client, encoding.kindCount);
   if (client.gang?.collects === true) program.markGang(client.index);
 }
 
@@ -57,21 +50,6 @@ export function openTasks({ demand, gang, priority: own }: Client, collects: boo
     if (isUnmetGang) isBeforeGang = false;
     return isOpen && priority === own ? request.wanted : 0;
   });
-}
-
-/** Encodes a request for the engine. `constraint` is the number of its exclusion mask, or -1. */
-export function encodeRequest(
-  encoding: Encoding,
-  { resources }: RequestRecord,
-  wanted: number,
-  constraint: number,
-): ProgramRequest {
-  const entries: (readonly [kind: number, amount: number])[] = [];
-  for (const [name, amount] of resources) {
-    const kind = encoding.kindIfKnown(name);
-    entries.push(kind === undefined ? NEVER : [kind, amount]);
-  }
-  return { constraint, wanted, entries };
 }
 
 /**

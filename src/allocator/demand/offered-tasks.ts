@@ -1,6 +1,6 @@
 /**
- * What became of the tasks of one stated demand: the tasks that each open offer counts for, and those that were
- * launched (docs/internals/allocator/demand.md). A new demand starts with new counts.
+ * The open offers for one stated demand, with the tasks that each counts for (docs/internals/allocator/demand.md). A
+ * new demand starts without offers.
  */
 import { Resources } from '../../resources/resources.js';
 import { type SizedRequest, TaskSizes } from './task-sizes.js';
@@ -33,15 +33,7 @@ function bySerial(a: CountedOffer, b: CountedOffer): number {
   return a.serial - b.serial;
 }
 
-export class OfferedTasks<Request extends SizedRequest & { readonly wanted: number }> {
-  /** The reported launches, by request. */
-  readonly launched: number[];
-  /** By request: how many more tasks are offered than wait, because some were launched on other offers. */
-  readonly surplus: number[];
-  /** By request (alike-requests.ts). */
-  readonly doubts: Doubt[];
-  /** By request: tasks that are offered beyond its count, because its launches may have been those of another. */
-  readonly spare: number[];
+export class OfferedTasks<Request extends SizedRequest> {
   private nextSerial = 0;
   /** Null until there have been more than a few offers at once. */
   private byAgent: Map<string, CountedOffer[]> | null = null;
@@ -54,12 +46,7 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     readonly demand: readonly Request[],
     private readonly agents: { get(id: string): { readonly total: Resources } | undefined },
     public isReported: boolean,
-  ) {
-    this.launched = demand.map(() => 0);
-    this.surplus = demand.map(() => 0);
-    this.doubts = demand.map(() => 'none');
-    this.spare = demand.map(() => 0);
-  }
+  ) {}
 
   add(agentId: string, resources: Resources, tasks: number[], planned?: number): void {
     const offer = { serial: this.nextSerial++, agentId, planned, resources, tasks };
@@ -87,11 +74,6 @@ export class OfferedTasks<Request extends SizedRequest & { readonly wanted: numb
     const offers = this.byAgent?.get(offer.agentId) ?? this.recent;
     if (offers.length === 1 && this.byAgent !== null) this.byAgent.delete(offer.agentId);
     else offers.splice(offers.lastIndexOf(offer), 1);
-  }
-
-  /** The wanted tasks of a request, less its surplus. */
-  balanceOf(index: number): number {
-    return this.demand[index]!.wanted - this.surplus[index]!;
   }
 
   get hasSeveralSizes(): boolean {

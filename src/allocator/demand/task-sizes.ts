@@ -2,20 +2,20 @@
  * Compares resources with the task sizes of one demand. That happens for each offer and each launch, so amounts are
  * kept in one reused list, and not in a new map each time.
  */
-import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { amountOf, isPlain } from '../../resources/task-resources.js';
+import { amountFor, amountOf, isPlain } from '../../resources/task-resources.js';
 import type { ConstrainedAgent } from '../filters/offer-constraints.js';
+import type { Need } from '../program/program.js';
 
 type Agent = ConstrainedAgent & { readonly id: string };
 
 export interface SizedRequest {
-  readonly resources: Quantities;
+  readonly needs: readonly Need[];
   readonly excludes: ((agent: Agent) => boolean) | null;
 }
 
 /** What a task needs of the resource in one column. */
-interface Need {
+interface ColumnNeed {
   readonly column: number;
   readonly amount: number;
 }
@@ -24,20 +24,17 @@ interface Need {
 const OTHER = 0;
 
 /** How many tasks of a request fit into these resources. */
-export function roomIn({ lots }: Resources, { resources }: SizedRequest): number {
+export function roomIn(offered: Resources, { needs }: SizedRequest): number {
   let tasks = Infinity;
-  resources.forEach((amount, name) => {
-    let sum = 0;
-    for (const lot of lots) if (lot.descriptor.name === name && isPlain(lot)) sum += amountOf(lot);
-    tasks = Math.min(tasks, Math.floor(sum / amount));
-  });
+  for (const { name, amountMilli } of needs)
+    tasks = Math.min(tasks, Math.floor(amountFor(offered, name) / amountMilli));
   return tasks;
 }
 
 export class TaskSizes<Request extends SizedRequest> {
   private readonly columns = new Map<string, number>();
   /** By request. */
-  private readonly needs: readonly (readonly Need[])[];
+  private readonly needs: readonly (readonly ColumnNeed[])[];
   private readonly noTasks: readonly number[];
   /** By column: what is left of the resources of the latest call. */
   private readonly left: number[] = [0];
@@ -46,8 +43,8 @@ export class TaskSizes<Request extends SizedRequest> {
 
   constructor(private readonly demand: readonly Request[]) {
     this.noTasks = demand.map(() => 0);
-    this.needs = demand.map(({ resources }) => {
-      return [...resources].map(([name, amount]) => ({ column: this.columnFor(name), amount }));
+    this.needs = demand.map(({ needs }) => {
+      return needs.map(({ name, amountMilli }) => ({ column: this.columnFor(name), amount: amountMilli }));
     });
   }
 
@@ -55,13 +52,13 @@ export class TaskSizes<Request extends SizedRequest> {
    * Fits tasks into resources, request by request: as many as fit, up to a limit, unless the request excludes the agent.
    * Returns the tasks by request.
    */
-  take(resources: Resources, agent: Agent | undefined, limitOf: (request: Request, index: number) => number): number[] {
+  take(resources: Resources, agent: Agent | undefined, limitOf: (request: Request) => number): number[] {
     const taken = this.noTasks.slice();
     this.load(resources);
 
     for (let index = 0; index < taken.length; index++) {
       const request = this.demand[index]!;
-      const tasks = this.fitting(index, limitOf(request, index));
+      const tasks = this.fitting(index, limitOf(request));
       if (tasks === 0 || (agent !== undefined && request.excludes?.(agent) === true)) continue;
 
       taken[index] = tasks;

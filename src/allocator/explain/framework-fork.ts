@@ -10,7 +10,7 @@ import { topLevelRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { EngineFactory } from '../engine/engine.js';
 import { isExcluded } from '../filters/exclusion-masks.js';
-import { encodeRequest, openTasks } from '../demand/demand.js';
+import { openTasks } from '../demand/demand.js';
 import { Encoding } from '../program/encoding.js';
 import type { Verdict } from '../engine/explaining-visit.js';
 import { explainingEngine } from './explain.js';
@@ -132,10 +132,10 @@ export function tryFramework(state: AllocatorState, waiting: Waiting, changed?: 
 
 /** Runs a separate cycle for each agent, each with the full demand. In one cycle, the first agents would use it up. */
 function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
-  const { program, run } = copy;
+  const { encoding, program, run } = copy;
   const demands = demandsFor(copy, waiting);
   for (let at = 0; at < waiting.agents.length; at++) {
-    demands.forEach((requests, client) => program.setDemand(client, requests));
+    demands.forEach((requests, client) => program.setDemand(client, requests, encoding));
     program.nameAgent(at);
     program.cycle(run + 1, false);
   }
@@ -143,15 +143,14 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
 
 /** Returns a function that encodes requests for a fork. Their exclusion masks are numbered after the clients' masks. */
 export function requestEncoder(
-  { encoding, program }: AllocatorState,
+  { program }: AllocatorState,
   { clients, agents }: Waiting,
 ): (request: RequestRecord, wanted: number) => ProgramRequest {
   let nextMask = clients.filter(isConstrained).length;
-  return (request, wanted) => {
-    const { excludes } = request;
-    if (excludes === null) return encodeRequest(encoding, request, wanted, -1);
+  return ({ excludes, needs }, wanted) => {
+    if (excludes === null) return { constraint: -1, wanted, needs };
     agents.forEach((agent, at) => program.setExcluded(nextMask, at, excludes(agent)));
-    return encodeRequest(encoding, request, wanted, nextMask++);
+    return { constraint: nextMask++, wanted, needs };
   };
 }
 

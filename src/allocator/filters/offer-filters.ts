@@ -135,14 +135,14 @@ export class OfferFilters {
     const client = store.clientOf(entry);
     store.end(entry);
     if (--deadlines.bucket(store.bucketOf(entry)).live === 0) deadlines.noteEmptied();
+    this.refusals.countEnded(refusal);
     this.release(refusal, client);
   }
 
-  /** Reports an ended filter to the engine, and updates the counts of live filters. */
+  /** Reports an ended filter to the engine, and updates the count of its client's filters. */
   private release(refusal: number, client: number): void {
     this.ledger.program.endFilter(refusal, client);
     this.clients.filters[client]!--;
-    this.refusals.countEnded(refusal);
   }
 
   /** Removes the filters that expire before a timer of `generation` at `dueMs`. */
@@ -159,6 +159,8 @@ export class OfferFilters {
   }
 
   private releaseAll({ count, refusals, clients }: EndedFilters): void {
+    // Counting is a separate loop, as in `record`.
+    for (let at = 0; at < count; at++) this.refusals.countEnded(refusals[at]!);
     for (let at = 0; at < count; at++) this.release(refusals[at]!, clients[at]!);
   }
 

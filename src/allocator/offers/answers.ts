@@ -1,7 +1,7 @@
 /** Answers to offers: each framework keeps the resources of its new tasks, and gives the rest back. */
 import { invalid, MeteError } from '../../base/errors.js';
 import { Resources } from '../../resources/resources.js';
-import { taskAt } from '../checks/task-columns.js';
+import { portAt, taskAt } from '../checks/task-columns.js';
 import { addLaunch, countAnswer, type Launch } from '../demand/answered-offers.js';
 import type { Filters, LaunchedTasks, ReturnedOffer } from '../model.js';
 import { notHeld } from './holdings.js';
@@ -24,7 +24,7 @@ function addTo(use: Use, task: Resources): boolean {
   return true;
 }
 
-/** Corrects stated demand. REQUIRES: the rest has been recovered. */
+/** Corrects stated demand. REQUIRES: the rest has been recovered or deferred. */
 function countUse({ state }: Returns, offer: ReturnedOffer, { launches, rest }: Use): void {
   const client = state.frameworks.get(offer.frameworkId)?.clients.get(offer.role);
   const rests = [{ resources: rest, planned: offer.planned }];
@@ -53,10 +53,14 @@ export function answerOffer(
 
   const { frameworkId, agentId, role, resources: whole, planned } = offer;
   const used = tasks.reduce((sum, task) => sum.plus(task), Resources.EMPTY);
-  if (planned === undefined && returns.defer(frameworkId, agentId, role, whole, filters, used)) return;
-
-  returns.begin(filters);
-  if (!returns.add(0, offer, false, used) || returns.finish() !== null) throw notHeld(offer, 'offer');
+  const row = planned === undefined ? returns.openRows.find(frameworkId, agentId, role, whole) : -1;
+  if (row >= 0) {
+    returns.defer(row, whole, filters, used);
+    if (returns.openRows.statingClient(row) === null) return;
+  } else {
+    returns.begin(filters);
+    if (!returns.add(0, offer, false, used) || returns.finish() !== null) throw notHeld(offer, 'offer');
+  }
   countUse(returns, offer, use);
 }
 
@@ -154,14 +158,13 @@ class Answers {
 
     if (this.skipped.size > 0 && this.skipped.has(row)) return;
 
-    const resources = taskAt(tasks, task);
     const use = uses.size === 0 ? undefined : uses.get(row);
     if (use !== undefined) {
-      if (!addTo(use, resources)) throw this.misfit(task);
+      if (!addTo(use, taskAt(tasks, task))) throw this.misfit(task);
       return;
     }
 
-    const value = returns.stage(resources);
+    const value = returns.stage(tasks.resources[task]!, portAt(tasks, task));
     if (value < 0) throw this.misfit(task);
     returns.addUse(this.returnNumbers[position]!, value);
     this.stagedTasks.push(task);

@@ -1,9 +1,10 @@
 /**
  * The offers of the latest run that their frameworks certainly still hold, since nothing has changed on their agents
- * but answers to other offers. A return of such an offer, or of a part of it, cannot fail. So it need not wait for the engine, and many of them can
- * share one call.
+ * but answers to other offers. A return of such an offer, or of a part of it, cannot fail. So it need not wait for the
+ * engine, and many of them can share one call.
  */
 import { Resources } from '../../resources/resources.js';
+import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { OfferColumns, type Rows } from './offer-rows.js';
 
@@ -42,21 +43,28 @@ export class OpenRows {
     return isPart && !resources.isEmpty ? row : -1;
   }
 
-  /** Whether all these rows are open. REQUIRES: they are rows of `offers`. */
+  /** The client of an open row, if it states a demand; otherwise null. */
+  statingClient(row: number): Client | null {
+    const { offers, state } = this;
+    return state.clients.takesAll[offers.clientNumbers[row]!] === 1 ? null : offers.clients[row]!;
+  }
+
+  /** Whether all these rows are open, and of clients without stated demand. REQUIRES: they are rows of `offers`. */
   hasAll(offers: OfferColumns, rows: Rows): boolean {
     if (offers !== this.offers) return false;
 
     for (let at = 0, count = rows?.length ?? offers.count; at < count; at++) {
-      if (!this.isOpen(rows === null ? at : rows[at]!)) return false;
+      const row = rows === null ? at : rows[at]!;
+      if (!this.isOpen(row) || this.statingClient(row) !== null) return false;
     }
     return true;
   }
 
-  /** Whether the row is unanswered, its agent is unchanged, and its client is active and states no demand. */
+  /** Whether the row is unanswered, its agent is unchanged, and its client may defer returns. */
   private isOpen(row: number): boolean {
     const { offers, state } = this;
     const client = offers.clientNumbers[row]!;
-    if (client < 0 || this.closed[row] === 1 || state.clients.takesAll[client] === 0) return false;
+    if (client < 0 || this.closed[row] === 1 || state.clients.mayDefer[client] === 0) return false;
     return state.ledger.isUnchangedSinceGrant(offers.agents[row]!);
   }
 

@@ -3,8 +3,8 @@ import { invalid, type MeteError } from '../../base/errors.js';
 import { Resources } from '../../resources/resources.js';
 import { checkId, checkResources, isList } from '../checks/checks.js';
 import { checkObject, checkText } from '../checks/input-checks.js';
-import { taskAt } from '../checks/task-columns.js';
-import { checkCountable } from '../demand/answered-offers.js';
+import { portAt, taskAt } from '../checks/task-columns.js';
+import { checkCountable, countReturn, isAnyPartCountable } from '../demand/answered-offers.js';
 import type { EndedTasks, Filters, ReturnedOffer } from '../model.js';
 import { notHeld } from './holdings.js';
 import { checkRow, type OfferColumns, type Rows } from './offer-rows.js';
@@ -27,6 +27,23 @@ export function recoverResources(
   if (!returns.add(0, returned, isUnused) || returns.finish() !== null) throw notHeld(returned);
 }
 
+/** As `recoverResources`, for all or a part of an open row. Does nothing and returns false if the call might fail. */
+export function recoverOpen(
+  returns: Returns,
+  row: number,
+  resources: Resources,
+  filters: Filters | null,
+  isUnused: boolean,
+): boolean {
+  const { openRows, state } = returns;
+  const client = isUnused ? openRows.statingClient(row) : null;
+  if (client !== null && !isAnyPartCountable(state, client)) return false;
+
+  returns.defer(row, resources, filters);
+  if (client !== null) countReturn(state, client, openRows.offers.agentIds[row]!, { resources });
+  return true;
+}
+
 /** Recovers offers as `recoverResources` does one after the other. */
 export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[], filters: Filters | null): void {
   if (!isList(offers)) throw invalid('offers', offers, 'it is not a list', 'give a list of offers');
@@ -38,7 +55,7 @@ export function recoverOffers(returns: Returns, offers: readonly ReturnedOffer[]
 
       const { frameworkId, agentId, role, resources, planned } = offer;
       const row = planned === undefined ? returns.openRows.find(frameworkId, agentId, role, resources) : -1;
-      if (row >= 0) {
+      if (row >= 0 && returns.openRows.statingClient(row) === null) {
         returns.addOpen(at, row, resources);
         continue;
       }
@@ -91,16 +108,16 @@ export function rowNotHeld(offers: OfferColumns, row: number): MeteError {
 
 /** Recovers the resources of tasks that have ended. */
 export function releaseTasks(returns: Returns, tasks: EndedTasks): void {
-  const endedAt = (at: number): ReturnedOffer => {
-    const resources = taskAt(tasks, at);
+  const endedAt = (at: number, resources: Resources): ReturnedOffer => {
     return { frameworkId: tasks.frameworkIds[at]!, agentId: tasks.agentIds[at]!, role: tasks.roles[at]!, resources };
   };
   const errorOf = ({ position }: Pick<Rejection, 'position'>): MeteError =>
-    notHeld(endedAt(position), `task ${position}`);
+    notHeld(endedAt(position, taskAt(tasks, position)), `task ${position}`);
 
   const addAll = (): void => {
     for (let at = 0; at < tasks.resources.length; at++) {
-      if (!returns.add(at, endedAt(at), false)) throw errorOf({ position: at });
+      const ended = endedAt(at, tasks.resources[at]!);
+      if (!returns.add(at, ended, false, Resources.EMPTY, portAt(tasks, at))) throw errorOf({ position: at });
     }
   };
   runBatch(returns, null, addAll, errorOf);
@@ -129,8 +146,10 @@ export function runBatch(
 export function isUsual({ state }: Returns, offers: OfferColumns, row: number): boolean {
   const { agents, clients } = state;
   const client = offers.clientNumbers[row]!;
-  if (client < 0 || clients.records[client] !== offers.clients[row] || clients.takesAll[client] === 0) return false;
-  return offers.hasAgentOf(row, agents);
+  if (client < 0 || clients.takesAll[client] === 0) return false;
+
+  // `Object.is` is used because `===` reads the objects, which misses the CPU cache.
+  return Object.is(clients.records[client], offers.clients[row]) && offers.hasAgentOf(row, agents);
 }
 
 /** Adds a row as a return whose position is the row. False if its framework cannot hold it. */

@@ -9,11 +9,11 @@
  * 1.4 times as long. `AllocatorQueries.settledState` ends such a batch before any other use of the state.
  */
 import { Resources } from '../../resources/resources.js';
+import { NO_PORT, withPort } from '../checks/task-columns.js';
 import { countReturn } from '../demand/answered-offers.js';
 import { grown } from '../engine/grown.js';
 import { ReleaseVerdict } from '../engine/opcodes.js';
 import type { Client, Filters, PlannedOffer, ReturnedOffer } from '../model.js';
-import { clientIn } from '../roles/client-columns.js';
 import { untrackClient } from '../roles/clients.js';
 import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import type { AllocatorState } from '../state.js';
@@ -64,18 +64,11 @@ export class Returns {
     this.openRows = new OpenRows(state);
   }
 
-  /** Accepts a return for a later release, if it cannot fail. The framework keeps `used`, which must be a part of it. */
-  defer(
-    frameworkId: string,
-    agentId: string,
-    role: string,
-    resources: Resources,
-    filters: Filters | null,
-    used = Resources.EMPTY,
-  ): boolean {
-    const row = this.openRows.find(frameworkId, agentId, role, resources);
-    if (row < 0) return false;
-
+  /**
+   * Accepts the return of an open row, or of a part of it, for a later release. The framework keeps `used`, which must
+   * be a part of it. The caller corrects stated demand.
+   */
+  defer(row: number, resources: Resources, filters: Filters | null, used = Resources.EMPTY): void {
     const fits = this.isDeferred && this.count < PART_SIZE;
     if (!fits || this.deadlineMs !== filterDeadlineMs(this.state, filters)) this.begin(filters);
     this.isDeferred = true;
@@ -83,7 +76,9 @@ export class Returns {
     this.addOpen(0, row, resources);
     if (used !== Resources.EMPTY) this.addUse(this.count - 1, this.stage(used));
     this.openRows.close(row);
-    return true;
+
+    const client = this.openRows.statingClient(row);
+    if (client !== null && this.deadlineMs > 0) this.state.scheduler.touchClient(client);
   }
 
   /** Releases the deferred returns. */
@@ -124,29 +119,34 @@ export class Returns {
 
   /**
    * Adds a return by names; it is ignored if its framework or its agent is gone. `isUnused`: it counts as demand again.
-   * The framework keeps `used`, which must be a part of it. False if the framework cannot hold the return.
+   * The framework keeps `used`, which must be a part of it. The return also has the `port`. False if the framework
+   * cannot hold the return.
    */
-  add(position: number, returned: ReturnedOffer, isUnused: boolean, used = Resources.EMPTY): boolean {
+  add(position: number, returned: ReturnedOffer, isUnused: boolean, used = Resources.EMPTY, port = NO_PORT): boolean {
     const { frameworkId, agentId, role, resources, planned } = returned;
     const { agents, clients, frameworks } = this.state;
     const framework = frameworks.get(frameworkId);
-    if (framework === undefined || resources.isEmpty) return true;
+    if (framework === undefined || (resources.isEmpty && port === NO_PORT)) return true;
 
-    const client = clientIn(framework, role);
+    const number = clients.indexOf(framework, role);
     const agent = agents.indexOf(agentId);
-    if (client === undefined) return agent < 0;
+    if (number < 0) return agent < 0;
 
-    const isUsual = clients.takesAll[client.index] === 1 && planned === undefined;
-    if (!isUsual && agent >= 0 && this.takesFromGang(client, agent, resources)) return false;
+    const client = clients.records[number]!;
+    const isUsual = clients.takesAll[number] === 1 && planned === undefined;
+    if (!isUsual) {
+      const whole = withPort(resources, port);
+      if (agent >= 0 && this.takesFromGang(client, agent, whole)) return false;
 
-    const rest = isUsual ? Resources.EMPTY : resources.minus(used);
-    if (!rest.isEmpty) this.followUps.push({ client, agentId, resources: rest, isUnused, planned });
+      const rest = whole.minus(used);
+      if (!rest.isEmpty) this.followUps.push({ client, agentId, resources: rest, isUnused, planned });
+    }
     if (agent < 0) return true;
 
-    const value = this.stage(resources);
+    const value = this.stage(resources, port);
     if (value < 0) return false;
 
-    this.addStaged(position, client.index, agent, value, isUsual || clients.isSubscribed(client));
+    this.addStaged(position, number, agent, value, isUsual || clients.isSubscribed(client));
     if (!used.isEmpty) this.addUse(this.count - 1, this.stage(used));
     return true;
   }
@@ -177,15 +177,15 @@ export class Returns {
     this.state.program.stageUse(number, value);
   }
 
-  /** Stages a value, and returns its position; -1 if no agent has one of its names. */
-  stage(resources: Resources): number {
-    if (resources === this.lastValue) return this.valueCount - 1;
+  /** Stages a value with a port, and returns its position; -1 if no agent has one of its names. */
+  stage(resources: Resources, port = NO_PORT): number {
+    if (resources === this.lastValue && port === NO_PORT) return this.valueCount - 1;
 
-    const packed = this.state.ledger.codec.pack(resources);
+    const packed = this.state.ledger.codec.pack(resources, port);
     if (packed === null) return -1;
 
     this.state.program.stageValue(packed, 0);
-    this.lastValue = resources;
+    this.lastValue = port === NO_PORT ? resources : null;
     return this.valueCount++;
   }
 

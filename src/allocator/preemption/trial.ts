@@ -8,6 +8,7 @@ import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { countTasks, requestAt } from '../demand/demand.js';
+import { sharedSize } from '../demand/shared-sizes.js';
 import { GRANT_STRIDE, GrantField } from '../engine/engine.js';
 import { addGoverned, forkFor, type QuotaLoad, quotaLoadOf, requestEncoder } from '../explain/framework-fork.js';
 import { attributeValue } from '../filters/exclusion-masks.js';
@@ -55,7 +56,7 @@ export function runTrial(
   // The engine knows only equal tasks. So the tasks with a layout on one agent are tried as one.
   const tryAsOne = (agent: AgentRecord): TrialResult['offers'] => {
     const tasks = trial.placed.get(agent.id)!;
-    const one = { ...request, gang: false, resources: needOn!(agent.id, tasks) };
+    const one = { ...request, gang: false, ...sharedSize(needOn!(agent.id, tasks)) };
     const offered = offersOnFork(state, client, one, { ...trial, tasks: 1 }, [agent], load);
     for (const { resources } of offered) consume(load, client.role.name, resources, 1);
     return offered.map((offer) => ({ ...offer, tasks }));
@@ -82,7 +83,7 @@ function offersOnFork(
   const { program, ledger } = fork;
   const granted = new Map<AgentRecord, Resources>();
   try {
-    program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)]);
+    program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)], fork.encoding);
     const count = program.cycle(1, true);
     const { grants } = program.engine;
     const values = OfferedValues.ofCycle(ledger, 1, count);

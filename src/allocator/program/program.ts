@@ -33,14 +33,31 @@ type Question = (typeof Op)[
   | 'READ_REFUSAL'
   | 'REFUSES_FREE'];
 
+/** What one task needs of a resource. */
+export interface Need {
+  readonly name: string;
+  readonly amountMilli: number;
+}
+
 /** A request as an engine sees it; see `Op.SET_DEMAND`. */
 export interface ProgramRequest {
   readonly constraint: number;
   readonly wanted: number;
-  readonly entries: readonly (readonly [kind: number, amount: number])[];
+  readonly needs: readonly Need[];
 }
 
-/** Long lists of agents are sent in chunks of this size, so that the used part of the buffer stays in the CPU cache. */
+/** Looks up the engine's number of a resource name. */
+interface Kinds {
+  kindIfKnown(name: string): number | undefined;
+}
+
+/** Replaces the need for a resource name that the engine does not know. No agent has this much of any kind. */
+const NEVER = 2 ** 60;
+
+/** The buffer is flushed after this many numbers, so that its used part and the engine's copy stay in the CPU cache. */
+const NUMBERS_AT_ONCE = 4096;
+
+/** An operation names at most this many agents. */
 const AGENTS_AT_ONCE = 512;
 
 export class EngineProgram {
@@ -53,7 +70,7 @@ export class EngineProgram {
   /** Flushes the buffer if an operation of `length` doubles does not fit. */
   private begin(length: number): Float64Array {
     const { ops } = this.engine;
-    return this.at + length <= ops.length ? ops : this.beginAnew(length);
+    return this.at + length <= Math.min(ops.length, NUMBERS_AT_ONCE) ? ops : this.beginAnew(length);
   }
 
   private beginAnew(length: number): Float64Array {
@@ -267,22 +284,30 @@ export class EngineProgram {
     this.write(Op.ALLOW_OVERDRAFT);
   }
 
-  /** Sets the requests that a client waits for. Null means that it states no demand. */
-  setDemand(client: number, requests: readonly ProgramRequest[] | null): void {
-    const ops = this.begin(requests?.reduce((length, { entries }) => length + 3 + 2 * entries.length, 3) ?? 3);
+  /**
+   * Sets the requests that a client waits for. Null means that it states no demand. Returns whether all their resource
+   * names have numbers.
+   */
+  setDemand(client: number, requests: readonly ProgramRequest[] | null, kinds: Kinds): boolean {
+    const ops = this.begin(requests?.reduce((length, { needs }) => length + 3 + 2 * needs.length, 3) ?? 3);
     ops[this.at++] = Op.SET_DEMAND;
     ops[this.at++] = client;
     ops[this.at++] = requests?.length ?? -1;
+    if (requests === null) return true;
 
-    for (const { constraint, wanted, entries } of requests ?? []) {
+    let areKnown = true;
+    for (const { constraint, wanted, needs } of requests) {
       ops[this.at++] = constraint;
       ops[this.at++] = wanted;
-      ops[this.at++] = entries.length;
-      for (const entry of entries) {
-        ops[this.at++] = entry[0];
-        ops[this.at++] = entry[1];
+      ops[this.at++] = needs.length;
+      for (const { name, amountMilli } of needs) {
+        const kind = kinds.kindIfKnown(name);
+        areKnown &&= kind !== undefined;
+        ops[this.at++] = kind ?? 0;
+        ops[this.at++] = kind === undefined ? NEVER : amountMilli;
       }
     }
+    return areKnown;
   }
 
   /** Marks the demand that was last set for the client as a gang. */
@@ -328,10 +353,7 @@ export class EngineProgram {
 
   /** As `setAgent` for a list; `ordinals` is a column by the agent's number. */
   setAgents(agents: readonly number[], ordinals: Float64Array, offerable: boolean, bars: number): void {
-    for (let at = 0; at < agents.length; at++) {
-      if (at > 0 && at % AGENTS_AT_ONCE === 0) this.flush();
-      this.setAgent(agents[at]!, ordinals[agents[at]!]!, offerable, bars);
-    }
+    for (let at = 0; at < agents.length; at++) this.setAgent(agents[at]!, ordinals[agents[at]!]!, offerable, bars);
   }
 
   removeAgent(agent: number): void {
@@ -368,8 +390,6 @@ export class EngineProgram {
 
   setAgentTotals(total: Packed, agents: readonly number[]): void {
     for (let start = 0; start < agents.length; start += AGENTS_AT_ONCE) {
-      if (start > 0) this.flush();
-
       const count = Math.min(AGENTS_AT_ONCE, agents.length - start);
       const ops = this.beginWithValue(1, total, 0, 1 + count);
       ops[this.at] = Op.SET_AGENT_TOTALS;

@@ -7,10 +7,13 @@ import { NO_RANGES } from '../../resources/ranges.js';
 import { Resources } from '../../resources/resources.js';
 import { NO_ITEMS, normalizeItems } from '../../resources/sets.js';
 import type { SharedValues } from '../agents/shared-values.js';
+import { NO_PORT, portLot, sortsBeforePorts, withPort } from '../checks/task-columns.js';
 import { containsLot, LOT_HEAD, lotEnd } from '../engine/packed-lots.js';
 import type { DescriptorNumbers } from './descriptor-numbers.js';
 import { Numbering } from './numbering.js';
 import { SharedLots } from './shared-lots.js';
+
+const ANY_PORT = portLot(0);
 
 export class ValueCodec {
   private readonly items = new Numbering();
@@ -28,14 +31,24 @@ export class ValueCodec {
   }
 
   /**
-   * Packs a value into a shared buffer that is valid until the next call. Returns null if a resource name is unknown.
+   * Packs a value, plus one port, into a shared buffer that is valid until the next call. Returns null if a resource
+   * name is unknown.
    */
-  pack(resources: Resources): Float64Array | null {
+  pack(resources: Resources, port = NO_PORT): Float64Array | null {
+    if (port !== NO_PORT && !sortsBeforePorts(resources)) return this.pack(withPort(resources, port));
+
     let end = 1;
     for (const lot of resources.lots) {
       const entry = this.descriptors.of(lot);
       if (entry === null) return null;
       end = this.packLot(entry.number, lot, end);
+    }
+
+    if (port !== NO_PORT) {
+      const entry = this.descriptors.of(ANY_PORT);
+      if (entry === null) return null;
+      end = this.packLot(entry.number, ANY_PORT, end);
+      this.packed[end - 2] = this.packed[end - 1] = port;
     }
 
     this.packed[0] = end - 1;

@@ -13,6 +13,8 @@ export class ClientColumns {
   readonly roles: string[] = [];
   /** 1 if the client is active and states no demand. */
   takesAll = new Uint8Array(0);
+  /** 1 if the client is active and has no gang in its demand. Counting its returns then needs no ledger. */
+  mayDefer = new Uint8Array(0);
   private active = new Uint8Array(0);
   /** For each client, the first entry in its chain of filters (or -1), and the number of its live filters. */
   firstFilter = new Int32Array(0);
@@ -24,6 +26,7 @@ export class ClientColumns {
     if (index >= this.takesAll.length) {
       const size = Math.max(64, 2 * index);
       this.takesAll = grown(Uint8Array, this.takesAll, size);
+      this.mayDefer = grown(Uint8Array, this.mayDefer, size);
       this.active = grown(Uint8Array, this.active, size);
       this.firstFilter = grown(Int32Array, this.firstFilter, size);
       this.filters = grown(Int32Array, this.filters, size);
@@ -41,10 +44,23 @@ export class ClientColumns {
     return Object.is(this.frameworkIds[index], frameworkId) && Object.is(this.roles[index], role);
   }
 
+  /** The number of the framework's client in a role, or -1. */
+  indexOf({ clients, usualClient }: FrameworkRecord, role: string): number {
+    return usualClient >= 0 && Object.is(this.roles[usualClient], role)
+      ? usualClient
+      : (clients.get(role)?.index ?? -1);
+  }
+
+  of(framework: FrameworkRecord, role: string): Client | undefined {
+    const index = this.indexOf(framework, role);
+    return index < 0 ? undefined : this.records[index];
+  }
+
   /** Updates the flags. Call it when a client is activated or deactivated, or its demand changes. */
   refresh({ index, node, demand }: Client): void {
     this.active[index] = node.state === NodeState.ACTIVE ? 1 : 0;
     this.takesAll[index] = demand === null ? this.active[index] : 0;
+    this.mayDefer[index] = demand?.some(({ gang }) => gang === true) === true ? 0 : this.active[index];
   }
 
   /** Whether the client's framework is subscribed to its role. An active client is, which saves reading the roles. */
@@ -57,8 +73,4 @@ export class ClientColumns {
   mayHaveFilters({ index }: Client): boolean {
     return this.firstFilter[index]! >= 0;
   }
-}
-
-export function clientIn({ clients, usualClient }: FrameworkRecord, role: string): Client | undefined {
-  return usualClient?.role.name === role ? usualClient : clients.get(role);
 }

@@ -12,9 +12,7 @@ import { sendUsage } from './usage.js';
 
 /** The client of a framework in a role; creates it if needed. */
 export function trackClient(state: AllocatorState, framework: FrameworkRecord, roleName: string): Client {
-  const usual = framework.usualClient;
-  if (usual !== null && usual.role.name === roleName) return usual;
-  const known = framework.clients.get(roleName);
+  const known = state.clients.of(framework, roleName);
   if (known !== undefined) return known;
   const role = ensureRole(state, roleName);
   state.roleTree.trackFramework(framework.id, roleName);
@@ -35,7 +33,7 @@ export function trackClient(state: AllocatorState, framework: FrameworkRecord, r
   };
   state.clients.add(client);
   framework.clients.set(roleName, client);
-  framework.usualClient ??= client;
+  if (framework.usualClient < 0) framework.usualClient = client.index;
   role.clients.add(client);
   sendClient(state, client);
   if (role.hasPriorities) state.rerankedRoles.add(role);
@@ -87,7 +85,7 @@ export function untrackClient(state: AllocatorState, client: Client): boolean {
   role.clients.delete(client);
   if (role.hasPriorities) state.rerankedRoles.add(role);
   framework.clients.delete(role.name);
-  if (framework.usualClient === client) framework.usualClient = null;
+  if (framework.usualClient === client.index) framework.usualClient = -1;
   state.clients.records[client.index] = undefined;
   state.clientIds.giveBack(client.index);
   state.roleTree.untrackFramework(framework.id, role.name);

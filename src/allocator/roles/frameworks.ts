@@ -5,7 +5,6 @@ import { invalid, MeteError } from '../../base/errors.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { agentOf, alreadyExists, checkId, checkRoleNames, checkRoles, frameworkOf } from '../checks/checks.js';
 import { type PriorHolding, priorHoldingsOf } from '../offers/held-resources.js';
-import { clientIn } from './client-columns.js';
 import { activateClient, trackClient, untrackClient } from './clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
@@ -116,7 +115,7 @@ export function addFramework(state: AllocatorState, options: FrameworkOptions): 
     ...checked,
     active: options.active ?? true,
     clients: new Map(),
-    usualClient: null,
+    usualClient: -1,
     inverseFilters: new Map(),
   };
   state.frameworks.set(framework.id, framework);
@@ -262,7 +261,7 @@ export function setDemand(
   unanswered: readonly OfferedResources[],
 ): void {
   const framework = frameworkOf(state, id);
-  const known = clientIn(framework, role);
+  const known = state.clients.of(framework, role);
   const client = known !== undefined && state.clients.isSubscribed(known) ? known : clientOf(state, id, role);
   const compile = constraintCompiler(state.settings.offerConstraintLimits);
   const demand = requests === null ? null : checkDemand('requests', requests, compile);

@@ -8,15 +8,21 @@ import type { AllocatorState } from '../state.js';
 import type { OfferedSnapshot } from './snapshot-format.js';
 
 export function takeOffered(offered: OfferedTasks<RequestRecord>): OfferedSnapshot {
-  const { launched, surplus, doubts, spare, isReported } = offered;
+  const { demand, isReported } = offered;
   const offers = offered.all().map((offer) => ({
     agentId: offer.agentId,
     resources: offer.resources.toJSON(),
     tasks: [...offer.tasks],
     planned: offer.planned ?? null,
   }));
-  const counts = { launched: [...launched], surplus: [...surplus], doubts: [...doubts], spare: [...spare] };
-  return { ...counts, isReported, offers };
+  return {
+    launched: demand.map(({ launched }) => launched),
+    surplus: demand.map(({ surplus }) => surplus),
+    doubts: demand.map(({ doubt }) => doubt),
+    spare: demand.map(({ spare }) => spare),
+    isReported,
+    offers,
+  };
 }
 
 /** REQUIRES: the client's demand is restored. */
@@ -29,11 +35,14 @@ export function restoreOffered(state: AllocatorState, client: Client, from: Offe
     throw invalid('offered', client.role.name, 'it does not have a count for each request', 'take a new snapshot');
   }
 
+  demand.forEach((request, index) => {
+    request.launched = from.launched[index]!;
+    request.surplus = from.surplus[index]!;
+    request.doubt = from.doubts[index]!;
+    request.spare = from.spare[index]!;
+  });
+
   const offered = offeredTasksOf(state, client);
-  offered.launched.splice(0, Infinity, ...from.launched);
-  offered.surplus.splice(0, Infinity, ...from.surplus);
-  offered.doubts.splice(0, Infinity, ...from.doubts);
-  offered.spare.splice(0, Infinity, ...from.spare);
   offered.isReported = from.isReported;
 
   for (const { agentId, resources, tasks, planned } of from.offers) {

@@ -51,7 +51,7 @@ export interface RequestSnapshot {
   wanted: number;
 }
 
-/** The fields of `OfferedTasks`. The counts are by request. */
+/** The offers of `OfferedTasks`, and the counts of each request. */
 export interface OfferedSnapshot {
   launched: number[];
   surplus: number[];

@@ -54,6 +54,14 @@ test('a codec unpacks what it has packed, also after it has learnt other values'
   await fc.assert(fc.property(fc.array(resources), roundTrips), { numRuns: seedCount(200) });
 });
 
+test('a codec packs a value with a port as their sum', async () => {
+  const packsSum = (value: Resources, port: number): void => {
+    const { codec } = start();
+    assertSame(codec.unpack(codec.pack(value, port)!, 0), value.plus(res(`ports:[${port}-${port}]`)));
+  };
+  await fc.assert(fc.property(resources, fc.nat(20), packsSum), { numRuns: seedCount(200) });
+});
+
 test('a codec packs no unknown name, and no packed value contains one', () => {
   const { codec, pack } = start();
   const known = res('cpus:1');

@@ -6,6 +6,9 @@ import { exact } from '../../allocator/model/state-text.js';
 /** Lists whose order the allocator does not define. */
 const UNORDERED = new Set(['held', 'filters', 'frameworks', 'pendingAgents']);
 
+/** The fields of a request's record that the reference keeps elsewhere. Snapshots have them in both builds. */
+const MOVED_TO_REQUESTS = new Set(['needs', 'launched', 'surplus', 'doubt', 'spare']);
+
 export function isResources(value: unknown): value is Resources {
   return typeof value === 'object' && value !== null && 'lots' in value && 'minus' in value;
 }
@@ -40,7 +43,7 @@ export function textOf(value: unknown): string {
   if ('toText' in value) return (value as { toText(): string }).toText();
 
   const fields = Object.entries(value).filter(([, field]) => field !== undefined && typeof field !== 'function');
-  return entriesText(fields);
+  return entriesText('excludes' in value ? fields.filter(([name]) => !MOVED_TO_REQUESTS.has(name)) : fields);
 }
 
 /** A line for each field of an object and each item of its lists, so that a difference is short. */
