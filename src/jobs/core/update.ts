@@ -354,7 +354,7 @@ export function rollBack(
     revision,
   } = job.stored;
   const reason = why ?? 'requested by a user';
-  const unstored = unstoredFilesOf(target.spec).map(({ name }) => name);
+  const unstored = unstoredFilesOf(target.spec).map((file) => file.name);
   const limit = unstored.length === 0 ? '' : `; not restored, but downloaded at each start: ${unstored.join(', ')}`;
   const message = `revision ${revision} was rolled back: ${reason}${limit}`;
   if (why !== null) notify(state, job, 'rolled-back', message);
