@@ -177,3 +177,29 @@ test('the jobs of a registry in memory end with its master, so it refuses volume
   await waitFor('the end of the instance', () => !runs());
   assert.deepEqual((await cluster.ask<{ jobs: unknown[] }>('/jobs')).jobs, []);
 });
+
+test('a database that was upgraded under another master is not downgraded when its agent returns', async (t) => {
+  const { cluster, mete } = await startShop(t, true);
+  const { ground } = cluster;
+  const other = await startCluster(ground, PORTABLE, {
+    agents: 0,
+    masterFlags: ['--work-dir', join(ground.directory, 'other')],
+  });
+  const moveTo = async ({ master }: Cluster): Promise<void> => {
+    const [agent] = cluster.agents;
+    agent.running.child.kill('SIGKILL');
+    await agent.running.ended;
+    await cluster.restart(agent, ['--master', master]);
+  };
+  const runsLater = (): boolean => ground.processes().some(({ command }) => command.includes('sleep 983'));
+
+  await moveTo(other);
+  await waitFor('the service', async () => (await other.request('ops', '/jobs/shop')).ok);
+  const later = ['run', '--name', 'shop', '--restart', 'always', '--port', 'http', '--role', 'db', ...VOLUME];
+  await ground.succeed([...later, '--', 'sleep', '983'], { env: { METE_MASTER: other.master } });
+  await waitFor('the later version', runsLater);
+
+  await moveTo(cluster);
+  await waitFor('the hold', async () => /a later version/.test(await mete('job', 'shop')));
+  assert.ok(runsLater());
+});

@@ -47,7 +47,8 @@ function completedTasksOf({ frameworks, completedFrameworks, reports }: MasterSt
 export class RollbackWatch {
   private readonly jobs: JobRegistry;
   readonly isNewRegistry: boolean;
-  private readonly examined = new Set<AgentId>();
+  /** The registration of each agent that was examined. One that returns may have worked under another master. */
+  private readonly examined = new WeakMap<Agent, number | null>();
   private admissions = 0;
   /** Otherwise the findings take the completed tasks that agents report. */
   private takesReports: boolean;
@@ -70,7 +71,7 @@ export class RollbackWatch {
     const admissions = counters.plain.slave_registrations + counters.plain.slave_reregistrations;
     if (this.admissions !== admissions) {
       this.admissions = admissions;
-      for (const agent of agents.values()) if (!this.examined.has(agent.id)) this.examine(agent);
+      for (const agent of agents.values()) if (this.examined.get(agent) !== agent.reregisteredMs) this.examine(agent);
     }
 
     if (this.takesReports && reports.ofJobs!.length > 0) {
@@ -106,7 +107,7 @@ export class RollbackWatch {
   }
 
   private examine(agent: Agent): void {
-    this.examined.add(agent.id);
+    this.examined.set(agent, agent.reregisteredMs);
     const tasks = [...agent.tasks].filter(({ framework }) => framework.info.runsJobs === true);
     this.weigh([...tasks.map((task) => ({ ...launchOf(task), mayRun: true })), ...agent.volumeUses.values()]);
     if (this.findings !== null) notePredating(this.findings, agent);

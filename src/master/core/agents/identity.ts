@@ -61,11 +61,6 @@ function isRecordOutdated(state: MasterState, id: AgentId, { lineage }: Registra
   return lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1;
 }
 
-function hasRecordedVolumes(state: MasterState, id: AgentId, call: Registration): boolean {
-  const [own, recorded] = [volumeIdsOf(call), volumesOn(state, id)];
-  return own.size === recorded.length && recorded.every((volume) => own.has(volume.id));
-}
-
 /** False if there is evidence that the machine has a copy of the agent's work directory, and not the original. */
 function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
   const { lineage, agentInfo } = call;
@@ -160,14 +155,10 @@ export function checkIdentity(
   const isUndecided = claimantsOf(state.claimants, id, 'chosen').length === 0;
   const isPlausible = otherCluster === undefined && isUndecided && mayBeOriginal(state, id, link, call);
   const isSameProcess = agent?.resourceVersion === call.resourceVersion && agent?.ip === ip;
-  if (
-    isPlausible &&
-    agent?.link === null &&
-    isRecordOutdated(state, id, call) &&
-    !hasRecordedVolumes(state, id, call)
-  ) {
-    // The agent would get the volumes of the record, and delete its others. Its next attempt finds no record.
-    removeAgent(state, agent, 'its volumes have changed under another master', null, effects);
+  if (isPlausible && agent?.link === null && isRecordOutdated(state, id, call)) {
+    // The record has former tasks, whose ports the new ones may use, and the agent would delete the volumes that the
+    // record lacks. Its next attempt finds no record.
+    removeAgent(state, agent, 'it has worked under another master', null, effects);
     return false;
   }
   if (isPlausible && (agent?.link == null || isSameProcess)) return true;
