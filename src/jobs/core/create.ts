@@ -24,7 +24,7 @@ import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverTrailers } from './ranges.js';
-import { passSequence } from './sequence.js';
+import { passSequence, skipLostSequences } from './sequence.js';
 import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
 import { recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
@@ -148,8 +148,10 @@ export function createController(options: ControllerOptions): ControllerState {
     nextWrite: 1,
     recording: new Set(),
   };
-  passSequence(state, Math.max(Math.floor(nowMs), ...state.numbering.leaderships.values()));
+  const isFirst = state.numbering.sequence === 0;
+  passSequence(state, Math.max(0, ...state.numbering.leaderships.values()));
   for (const entry of entries) recoverJob(state, entry);
+  if (isFirst) skipLostSequences(state, nowMs);
   state.driver = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
   return state;

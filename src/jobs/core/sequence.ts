@@ -7,7 +7,7 @@
  * 3. A late agent may report any number. So what has happened since the last restore stores the generation of that
  *    restore, and counts as later than all that the restore finds.
  *
- * A number is no time. A leader only skips ahead to its clock once, so that ids stay unique if the registry is lost.
+ * A number is no time. A leader only skips ahead once, so that ids stay unique if the registry is lost or restored.
  */
 import type { StoredJob } from '../../protocol/stored/jobs.js';
 import { sequenceIn } from '../../protocol/task-sequence.js';
@@ -23,6 +23,15 @@ export function nextSequence(state: ControllerState): number {
 /** Lets the next number be higher than this one. */
 export function passSequence({ numbering }: ControllerState, sequence = 0): void {
   numbering.sequence = Math.max(numbering.sequence, sequence);
+}
+
+/**
+ * Skips the numbers that a lost leader may have given. That is up to the clock, or by a random distance if the clock is
+ * behind, because two restores of one backup would otherwise give the same ids.
+ */
+export function skipLostSequences(state: ControllerState, nowMs: number): void {
+  const { sequence } = state.numbering;
+  passSequence(state, sequence <= nowMs ? Math.floor(nowMs) : sequence + (state.seed >>> 8));
 }
 
 /** The fields of a job that begins a run now. */

@@ -98,7 +98,7 @@ export class ArchiveFiles {
   ) {}
 
   /** Includes all jobs that were appended before the call. */
-  async find(filter: JobFilter): Promise<ListedJob[]> {
+  async find(filter: JobFilter, isWanted: (facts: ArchivedFacts) => boolean): Promise<ListedJob[]> {
     const found: ListedJob[] = [];
     const slices = new Slices();
     for (const file of [...(await this.trimmed())]) {
@@ -106,7 +106,8 @@ export class ArchiveFiles {
       const mayMatch = bounds === null || allowsNumbers(filter, bounds.first, bounds.last);
       if (!mayMatch || (bounds?.ended ?? Infinity) < filter.since) continue;
 
-      for (const job of await jobsOf(file, slices)) if (matches(filter, job.facts)) found.push(job);
+      for (const job of await jobsOf(file, slices))
+        if (matches(filter, job.facts) && isWanted(job.facts)) found.push(job);
     }
     return found;
   }

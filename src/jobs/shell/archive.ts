@@ -76,11 +76,11 @@ export class JobArchive<Entry = JobRecord> {
     return [...new Map((await this.findAll(filter)).map((job) => [keyOf(job.facts), job])).values()];
   }
 
-  /** The same with every entry of each job, the oldest first. */
-  async findAll(filter: JobFilter): Promise<ListedJob[]> {
-    const unwritten = this.unwritten.filter(({ facts }) => matches(filter, facts));
+  /** The same with every entry of each job that `isWanted` accepts, the oldest first. */
+  async findAll(filter: JobFilter, isWanted: (facts: ArchivedFacts) => boolean = () => true): Promise<ListedJob[]> {
+    const unwritten = this.unwritten.filter(({ facts }) => matches(filter, facts) && isWanted(facts));
     try {
-      return [...(await this.files.find(filter)), ...unwritten];
+      return [...(await this.files.find(filter, isWanted)), ...unwritten];
     } catch (cause) {
       throw queryError(this.settings.directory, cause);
     }

@@ -83,8 +83,14 @@ export class JobHistory {
   /** Adds what has happened since the backup. `isKnown`: whether the backup has a job. Rejects with MeteError. */
   async collect(findings: Findings, isKnown: (name: string) => boolean): Promise<void> {
     const sinceMs = Math.max(0, findings.backupMs - LATE_END_MS);
-    const filter = { ...filterIn('', null), since: sinceMs / 1000 };
-    const [notes, removed] = await Promise.all([this.notes.findAll(filter), this.archive.findAll(filter)]);
+    // A leader whose clock was behind has dated its records before the backup, so the sequence numbers count, too.
+    const isNews = ({ ended, jobName = '', sequence = 0 }: ArchivedFacts): boolean =>
+      (ended ?? Infinity) >= sinceMs / 1000 || findings.mayLack(jobName, sequence);
+    const filter = filterIn('', null);
+    const [notes, removed] = await Promise.all([
+      this.notes.findAll(filter, isNews),
+      this.archive.findAll(filter, isNews),
+    ]);
 
     // A job must get its tasks and notes together, since a note may concern the end of a task.
     const removals = new Map(
@@ -93,11 +99,14 @@ export class JobHistory {
     const records: HistoryRecord[] = [];
     const add = (record: HistoryRecord): void => {
       const { id, owner, endMs } = record;
-      const isOfRemoved = !isKnown(owner.job) && sequenceIn(id) <= (removals.get(owner.job)?.sequence ?? -1);
-      if (owner.runsJobs === true && id !== '' && endMs >= sinceMs && !isOfRemoved) records.push(copyOf(record));
+      if (owner.runsJobs !== true || id === '') return;
+
+      const sequence = sequenceIn(id);
+      const isOfRemoved = !isKnown(owner.job) && sequence <= (removals.get(owner.job)?.sequence ?? -1);
+      if (!isOfRemoved && (endMs >= sinceMs || findings.mayLack(owner.job, sequence))) records.push(copyOf(record));
     };
     await this.tasks.read(
-      () => ({ wants: ({ lastEndMs }) => lastEndMs >= sinceMs, add }),
+      () => ({ wants: () => true, add }),
       () => true,
     );
 

@@ -27,7 +27,7 @@ export function jobChanges(replaced: Registry['jobs'] | null, restored: Jobs): s
     const before = former.get(name)?.job;
     const after = restored.get(name)?.job;
     if (after === undefined) return `job ${name} is lost: the backup lacks it`;
-    if (before === undefined) return `job ${name} is back: it was removed after the backup`;
+    if (before === undefined) return `job ${name} is back: the replaced registry lacks it`;
 
     // The master finds out again that a one-time job was stopped, requeued or restarted.
     if (isBatch(after.spec) && changedFields(before.spec, after.spec).length === 0) return [];

@@ -41,8 +41,10 @@ export interface Findings extends AllEvidence {
   /** Tasks with a lower generation in their stamp are from before the restore. It may grow in the grace period. */
   generation: number;
   readonly known: KnownLaunches;
-  /** The backup was made at this time or later. It only bounds how much of the history is read. */
+  /** The backup was made at this time or later. The history since then is read whatever its sequence numbers are. */
   readonly backupMs: number;
+  /** Whether the registry may lack the end of a task, or a change, with this sequence number. */
+  readonly mayLack: (name: string, sequence: number) => boolean;
   /** Tasks without a stamp are from before the restore up to this sequence number. */
   readonly lastUnstamped: number;
   /** The numbers that jobs may have got between backup and restore. */
@@ -81,6 +83,19 @@ export function addDeleted(deleted: Findings['deleted'], job: DeletedJob): void 
   deleted.set(job.name, [...(deleted.get(job.name) ?? []), job]);
 }
 
+/** A registry knows all up to its last sequence number, except the ends of the tasks that it lists as launched. */
+function gapsOf({ jobs, leaderships }: JobRegistry): Findings['mayLack'] {
+  let last = Math.max(0, ...leaderships.values());
+  const launched = new Set<string>();
+  for (const [name, { job, instances }] of jobs) {
+    last = Math.max(last, job.changedSequence ?? 0);
+    for (const { state, taskId = '' } of instances.values()) {
+      if (state === 'LAUNCHED') launched.add(`${name} ${sequenceIn(taskId)}`);
+    }
+  }
+  return (name, sequence) => sequence > last || launched.has(`${name} ${sequence}`);
+}
+
 /** Null if the registry was never restored. */
 export function createFindings(registry: JobRegistry, known: KnownLaunches): Findings | null {
   const { restore, lateAgents, jobs, lastNumber } = registry;
@@ -103,6 +118,7 @@ export function createFindings(registry: JobRegistry, known: KnownLaunches): Fin
     generation,
     known,
     backupMs,
+    mayLack: gapsOf(registry),
     lastUnstamped: lastUnstampedOf(registry),
     lastSequence: [...jobs.values()].reduce((last, { job }) => Math.max(last, job.createdSequence ?? 0), 0),
     skipped: { first, last: 0 },
