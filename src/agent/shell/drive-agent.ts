@@ -46,7 +46,7 @@ import { watchPorts } from './ports-watch.js';
 import { noteOwner } from './sandbox-owners.js';
 import { watchSandboxes } from './sandbox-watch.js';
 import { TaskSecrets, type TaskSecretsOptions } from './task-secrets.js';
-import { addQueuedVolumes, addVolumes, clearVolumes } from './volumes.js';
+import { addQueuedVolumes, addVolumes, clearVolumes, markDestroyed, resumeClearing } from './volumes.js';
 import type { WorkDir } from './work-dir.js';
 
 export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
@@ -312,7 +312,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     else if (effect.type === 'ConfineDevices') isolation?.confine(effect.containerId);
     else if (effect.type === 'DestroyExecutor') executors.destroy(effect.containerId);
     else if (effect.type === 'LinkVolumes') addVolumes(options, core, effect);
-    else if (effect.type === 'RemoveVolumes') void clearVolumes(options, effect);
+    else if (effect.type === 'RemoveVolumes') void clearVolumes(options, effect.volumes);
     else if (effect.type === 'Exit') options.onExit(effect);
   };
   const audit = createLaunchAudit(options.access?.audit ?? NO_AUDIT, state);
@@ -324,7 +324,10 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     core: { reduce: reduceAgent },
     state,
     clock,
-    perform: (turn) => gate.pass(turn),
+    perform: (turn) => {
+      for (const effect of turn.rest) if (effect.type === 'RemoveVolumes') markDestroyed(options, effect.volumes);
+      gate.pass(turn);
+    },
     onDefect: options.onDefect,
   });
   const core: CoreAccess = {
@@ -376,6 +379,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     recover: (leftovers) => {
       runner.push({ type: 'RecoveryBegan', at: runner.now() });
       report(leftovers, options, executors, core);
+      void resumeClearing(options, core);
     },
     setDiskPressure: (pressure) => void runner.push({ type: 'DiskPressureChanged', at: runner.now(), ...pressure }),
     holdDevices: (containerId, ids) =>

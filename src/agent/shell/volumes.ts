@@ -2,10 +2,18 @@
 import { basename, normalize } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { errorMessage } from '../../base/errors.js';
-import { linkVolumes, openVolumes, removeVolumes } from '../../containers/sandbox/persistent-volumes.js';
+import {
+  linkVolumes,
+  openVolumes,
+  readTombstones,
+  removeVolume,
+  volumeDirectories,
+  writeTombstone,
+} from '../../containers/sandbox/persistent-volumes.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
+import { resourcesToMessages } from '../../resources/message-form.js';
 import type { AgentEffect } from '../core/events.js';
 import type { Executor } from '../core/state.js';
 import type { CoreAccess } from './core-access.js';
@@ -68,11 +76,35 @@ export function addQueuedVolumes(options: Options, core: CoreAccess, containerId
   link(options, core, executor, resources);
 }
 
-/** Deletes the data of destroyed volumes. */
-export async function clearVolumes({ workDir, log }: Options, { volumes }: Change<'RemoveVolumes'>): Promise<void> {
+/** Call it before the destruction is checkpointed, so that no crash leaves the data without a tombstone. */
+export function markDestroyed({ workDir, log }: Options, volumes: readonly Resource[]): void {
   try {
-    await removeVolumes(workDir.path, volumes);
+    for (const volume of volumes) writeTombstone(workDir.path, volume);
   } catch (error) {
-    log('warn', 'failed to delete a persistent volume', { error: (error as Error).message });
+    log('warn', 'failed to mark a persistent volume as destroyed', { error: errorMessage(error) });
   }
+}
+
+/** Deletes the data of destroyed volumes. */
+export async function clearVolumes({ workDir, log }: Options, volumes: readonly Resource[]): Promise<void> {
+  for (const volume of volumes) {
+    try {
+      await removeVolume(workDir.path, volume);
+    } catch (error) {
+      log('warn', 'failed to delete a persistent volume', { error: errorMessage(error) });
+    }
+  }
+}
+
+/**
+ * Finishes the deletions of an earlier run. It spares the directories of existing volumes, because that run may have
+ * ended before it stored the destruction, and releases until 0.7.0 ignore tombstones.
+ */
+export async function resumeClearing(options: Options, { state }: CoreAccess): Promise<void> {
+  const { path } = options.workDir;
+  const destroyed = await readTombstones(path);
+  const existing = volumeDirectories(path, resourcesToMessages(state.checkpointedResources));
+  const isUnused = (volume: Resource): boolean =>
+    ![...volumeDirectories(path, [volume])].some((one) => existing.has(one));
+  await clearVolumes(options, destroyed.filter(isUnused));
 }

@@ -2,9 +2,11 @@
  * The directories of persistent volumes. They outlive tasks and restarts, and are removed with their volume. Paths are
  * those of Mesos: `volumes/roles/<role>/<id>` in the work directory, or on the disk of the volume.
  */
-import { chownSync, lstatSync, mkdirSync, renameSync, statSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { chownSync, existsSync, lstatSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import { changeOwnerBelow } from './change-owner.js';
 import { guardShared } from './guards.js';
@@ -37,6 +39,13 @@ function placeOf(workDir: string, { disk: { persistence, source } = {}, reservat
   return { disk, path: join(disk, 'volumes/roles', name(owner), name(persistence.id)) };
 }
 
+/** This folder of the work directory has a tombstone for each directory that may still have a destroyed volume's data. */
+const TOMBSTONES = 'volumes/destroyed';
+
+function tombstoneOf(workDir: string, { path }: Place): string {
+  return join(workDir, TOMBSTONES, createHash('sha256').update(relative(workDir, path)).digest('hex'));
+}
+
 /** The directories of the persistent volumes among resources; they may not exist yet. */
 export function volumeDirectories(workDir: string, resources: readonly Resource[]): Set<string> {
   return new Set(resources.flatMap((resource) => placeOf(workDir, resource)?.path ?? []));
@@ -57,6 +66,13 @@ export function openVolumes(
     const { containerPath, mode = 'RW' } = resource.disk?.volume ?? {};
     if (place === null || containerPath === undefined) return [];
     const { disk, path } = place;
+    const tombstone = tombstoneOf(workDir, place);
+    if (existsSync(tombstone)) {
+      throw new Error(
+        `${path} may still have the data of a destroyed volume; if this lasts, empty it and remove ${tombstone}`,
+      );
+    }
+
     const { uid, gid } = statSync(sandbox);
     // The parent of a MOUNT disk is the operator's.
     if (path !== disk) guardShared(disk, dirname(path), { uid, gid });
@@ -120,13 +136,31 @@ function moveAside(path: string): string {
   return aside;
 }
 
-/** Deletes the data of destroyed volumes. The directory of a MOUNT disk stays. */
-export async function removeVolumes(workDir: string, volumes: readonly Resource[]): Promise<void> {
-  for (const volume of volumes) {
-    const place = placeOf(workDir, volume);
-    if (place === null) continue;
-    const { disk, path } = place;
-    const all = path === disk ? (await readdir(disk)).map((name) => join(disk, name)) : [path];
-    for (const data of all) await rm(data, { recursive: true, force: true });
-  }
+/** Keeps tasks from the directory of a destroyed volume until `removeVolume` has succeeded. */
+export function writeTombstone(workDir: string, volume: Resource): void {
+  const place = placeOf(workDir, volume);
+  if (place === null || !existsSync(place.path)) return;
+
+  mkdirSync(join(workDir, TOMBSTONES), { recursive: true });
+  writeFileSync(tombstoneOf(workDir, place), JSON.stringify(volume), { mode: 0o600, flush: true });
+}
+
+/** The destroyed volumes whose data an earlier run has not deleted. An unreadable tombstone stays in effect. */
+export async function readTombstones(workDir: string): Promise<Resource[]> {
+  const folder = join(workDir, TOMBSTONES);
+  const names = await readdir(folder).catch(() => []);
+  const read = async (name: string) =>
+    parseLimitedJson(await readFile(join(folder, name), 'utf8'), MAX_VALUES.item) as Resource;
+  return (await Promise.allSettled(names.map(read))).flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+}
+
+/** Deletes the data of a destroyed volume. The directory of a MOUNT disk stays. */
+export async function removeVolume(workDir: string, volume: Resource): Promise<void> {
+  const place = placeOf(workDir, volume);
+  if (place === null) return;
+
+  const { disk, path } = place;
+  const all = path === disk ? (await readdir(disk)).map((name) => join(disk, name)) : [path];
+  for (const data of all) await rm(data, { recursive: true, force: true });
+  await rm(tombstoneOf(workDir, place), { force: true });
 }

@@ -28,7 +28,7 @@ import {
   linkVolumes,
   openVolumes,
   type PersistentVolume,
-  removeVolumes,
+  removeVolume,
 } from '../../../src/containers/sandbox/persistent-volumes.js';
 import { sharedMemoryMb } from '../../../src/containers/amounts.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
@@ -218,7 +218,7 @@ test('[A84] a persistent volume keeps its data for later tasks, as a link or a m
   const rules = { directory: sandboxes[0]!, target: '/sandbox', allowsPrivileged: false };
   const { source, destination } = volumeMounts([], open(sandboxes[0]!), rules)[1]!;
   assert.deepEqual([source, destination], [join(workDir, 'volumes/roles/a b/v1'), '/sandbox/data/here']);
-  await removeVolumes(workDir, resources as Resource[]);
+  for (const one of resources as Resource[]) await removeVolume(workDir, one);
   assert.equal(existsSync(source), false);
 });
 
@@ -262,7 +262,7 @@ test('[A84] the data of a volume on a disk of its own is deleted with it, and th
   assert.equal(statSync(join(ground, 'private')).mode & 0o777, 0o700, 'its parents are those of the operator');
   mkdirSync(join(disk, 'old'));
   writeFileSync(join(disk, 'old/file'), 'secret');
-  await removeVolumes(workDir, whole);
+  for (const one of whole) await removeVolume(workDir, one);
   assert.deepEqual(readdirSync(disk), []);
   mkdirSync(join(workDir, 'ssd'));
   const [relative] = openVolumes(workDir, volumeOn({ type: 'PATH', path: { root: 'ssd' } }), sandbox);
