@@ -30,6 +30,8 @@ export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'
   readonly hasDiskPressure: boolean;
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];
+  /** It may still have other volumes, because it has not confirmed their destruction. */
+  readonly isUnconfirmed: boolean;
 }
 
 export interface ReportedTask {
@@ -77,6 +79,7 @@ function factsOf({ hostname, attributes = [] }: Agent['info'], known: Partial<Ag
     isLost: false,
     hasDiskPressure: false,
     volumes: [],
+    isUnconfirmed: false,
     ...known,
   };
 }
@@ -119,11 +122,13 @@ export function watchAgents(
       const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
       const isDrained = draining.get(id)?.info.state === 'DRAINED';
       const isSilent = isOutOfContact(agent);
+      const isUnconfirmed = agent.confirmations.size > 0;
       const last = seen.get(id);
       const hasSameStatus =
         last?.facts.status === status &&
         last.facts.isDrained === isDrained &&
         last.facts.hasDiskPressure === hasDiskPressure &&
+        last.facts.isUnconfirmed === isUnconfirmed &&
         last.facts.isSilent === isSilent;
       if (hasSameStatus && last.link === link && last.checkpointed === checkpointed) continue;
 
@@ -136,6 +141,7 @@ export function watchAgents(
         isSilent,
         hasDiskPressure,
         volumes,
+        isUnconfirmed,
       });
       seen.set(id, { link, checkpointed, facts });
       if (last?.link === link) continue;

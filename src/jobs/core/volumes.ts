@@ -152,7 +152,7 @@ export function checkVolumes(
 
     // While the instance has a task, the launch that creates the volume may be under way.
     const isIdle = (job.instances.get(index)?.task ?? null) === null;
-    const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;
+    const isMissing = facts !== undefined && facts.status !== 'absent' && !facts.isUnconfirmed && isIdle;
     if (!isMissing && !gone.has(agentId)) return [volume];
     if (exists !== true || job.stored.stopped === true) return [];
     const hasOther = state.volumes.of(job.stored.spec.name).some((one) => one.index === index);

@@ -72,7 +72,15 @@ export type OperatorCall =
       readonly agentId: AgentId;
       readonly volumes: readonly Resource[];
     } & ByPrincipal)
-  | { readonly type: 'DESTROY_VOLUMES'; readonly agentId: AgentId; readonly volumes: readonly Resource[] }
+  /** With `confirms`, which is not part of Mesos, the response waits for the agent, as that to PROBE_AGENT does. */
+  | {
+      readonly type: 'DESTROY_VOLUMES';
+      readonly agentId: AgentId;
+      readonly volumes: readonly Resource[];
+      readonly confirms?: boolean;
+    }
+  /** Asks an agent to confirm that it has stored all operations. This call is not part of Mesos. */
+  | { readonly type: 'PROBE_AGENT'; readonly agentId: AgentId }
   | {
       readonly type: 'GROW_VOLUME';
       readonly agentId: AgentId;

@@ -55,6 +55,7 @@ import { acknowledge, statusUpdate } from './tasks/status-updates.js';
 import { subscribe, updateInPlace } from './frameworks/subscribe.js';
 import { updateAgent } from './agents/update.js';
 import { refuseClaimantsOnPong, dropClaimant } from './agents/identity.js';
+import { confirmationTimedOut, takeConfirmation } from './operations/confirmations.js';
 import { noteIdentity } from './agents/record.js';
 
 type Handler<Owner, Call> = (state: MasterState, owner: Owner, call: Call, effects: MasterEffect[]) => void;
@@ -94,7 +95,9 @@ const AGENT_CALLS: {
   UPDATE_AGENT: updateAgent,
   STATUS_UPDATE: statusUpdate,
   EXITED_EXECUTOR: exitedExecutor,
-  OPERATION_STATUS_UPDATE: operationStatusUpdate,
+  OPERATION_STATUS_UPDATE: (state, agent, update, effects) => {
+    if (!takeConfirmation(agent, update.operation, effects)) operationStatusUpdate(state, agent, update, effects);
+  },
   EXECUTOR_TO_FRAMEWORK: messageToFramework,
   COMPLETED_TASKS: completedTasksReported,
   PONG: (state, agent, { lineage }, effects) => {
@@ -115,6 +118,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
   silence: (state, id, effects) => silenceTimerFired(state, id as FrameworkId, effects),
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
   claim: (state, link, effects) => dropClaimant(state, Number(link), effects),
+  confirm: (_state, id, effects) => confirmationTimedOut(Number(id), effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reconnect: (state, id, effects) => reconnectTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),

@@ -185,6 +185,8 @@ export interface Agent {
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations by uuid in hexadecimal. */
   readonly operations: Map<string, FeedbackOperation>;
+  /** The uuids of the operations whose status operators await, by request (operations/confirmations.ts). */
+  readonly confirmations: Map<number, Uint8Array>;
   /** The number of consecutive pings that the agent has missed. */
   pingTimeouts: number;
   /** Whether the latest ping is still unanswered. */

@@ -63,6 +63,8 @@ const PERMISSIONS: { readonly [T in ExternalCall['type']]: PermissionsOf<T> } = 
   UNRESERVE_RESOURCES: resourcePermissions,
   CREATE_VOLUMES: resourcePermissions,
   DESTROY_VOLUMES: resourcePermissions,
+  // A probe changes nothing, and the owner of any volume needs it.
+  PROBE_AGENT: () => [],
   GROW_VOLUME: resourcePermissions,
   SHRINK_VOLUME: resourcePermissions,
   UPDATE_MAINTENANCE_SCHEDULE: only('UPDATE_MAINTENANCE_SCHEDULE'),

@@ -159,6 +159,11 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
   },
   {
     method: 'POST',
+    path: '/slaves/probe',
+    write: (body) => ({ type: 'PROBE_AGENT', agentId: agentIn(parseForm(body)) }),
+  },
+  {
+    method: 'POST',
     path: '/slaves/undrain',
     write: (body) => ({ type: 'REACTIVATE_AGENT', agentId: agentIn(parseForm(body)), cancelsDrain: true }),
   },
@@ -197,7 +202,8 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     write(body) {
       const form = parseForm(body);
       const agentId = agentIn(form);
-      return { type: 'DESTROY_VOLUMES', agentId, volumes: resourcesIn(form, 'volumes') };
+      const confirms = form.get('confirm') === 'true';
+      return { type: 'DESTROY_VOLUMES', agentId, volumes: resourcesIn(form, 'volumes'), confirms };
     },
   },
   {

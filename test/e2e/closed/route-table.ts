@@ -66,6 +66,7 @@ export const MASTER_ROUTES: Table = {
     ...JOB_VERBS.split(' ').map((verb) => `POST /jobs/:name/${verb}`),
     ...words('POST', '/session/links /api/v1 /api/v1/scheduler /teardown /tasks/kill'),
     ...words('POST', '/reserve /unreserve /create-volumes /destroy-volumes'),
+    ['POST /slaves/probe', 'slaveId=x'],
     'DELETE /quota',
     'GET /quota/*',
     'POST /quota/*',

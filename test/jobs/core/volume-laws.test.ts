@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { isRefused } from '../../../src/jobs/core/view.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
+import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import { volumeIdsIn } from '../../../src/resources/task-resources.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
@@ -107,6 +108,28 @@ test('a job that is applied again takes its kept volumes, also for the indices t
   on.settle(() => on.call({ type: 'SCALE', name: 'db', count: 2 }));
   assert.deepEqual([on.mounted().sort(), on.existing().size], [kept, 2]);
 });
+
+for (const isFailover of [false, true]) {
+  test(`a job lists a destroyed volume until its agent confirms${isFailover ? ', also after a failover' : ''}`, () => {
+    const on = running();
+    const [[id], agentId] = [on.mounted(), on.homeId()];
+    on.settle(() => on.call({ type: 'STOP', name: 'db' }));
+    const host = on.existing().get(id!)!;
+    const [agent] = [...on.cluster.master.state.agents.values()].filter((one) => one.id === agentId);
+    const volumes = resourcesToMessages(agent!.checkpointed);
+    const listed = () => on.view('db').volumes?.map((one) => one.id) ?? [];
+
+    on.cluster.crashAgent(host);
+    on.cluster.operate({ type: 'DESTROY_VOLUMES', agentId: agent!.id, volumes, confirms: true });
+    on.advance(3000);
+    assert.deepEqual([volumeIdsIn(agent!.checkpointed), listed()], [[], [id]]);
+
+    if (isFailover) on.failOver();
+    on.settle(() => on.cluster.restartAgent(host, 'disk'));
+    const left = isFailover ? [id] : [];
+    assert.deepEqual([listed(), [...on.existing().keys()]], [left, left]);
+  });
+}
 
 const MISFITS: [Partial<JobSpec>, RegExp][] = [
   [{ volume: { path: 'data', size: '20MB' } }, /submit it with 10MB/],

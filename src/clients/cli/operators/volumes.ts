@@ -15,6 +15,7 @@ import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
 import { isVolume, resourcesOf, takeFrom } from './agent-resources.js';
+import { destroyOnAgent, probeAgent, unconfirmed } from './confirmed-calls.js';
 import { principalOf } from './own-principal.js';
 import { agentsFor } from './reservations.js';
 
@@ -135,6 +136,12 @@ export async function destroyVolume(
 ): Promise<void> {
   const request = clientOf(flags, context);
   const { record: agent } = await findRegisteredAgent(request, agentText);
+  // The probe comes first, because the master no longer lists a volume whose destruction is unconfirmed.
+  if (flags.dryRun !== true && !(await probeAgent(request, agent.id))) {
+    const reason = `its agent ${agent.hostname} does not respond, so nothing was destroyed`;
+    throw new MeteError('NOT_AVAILABLE', { field: 'volume', value: id, reason, hint: 'try again later' });
+  }
+
   const { lot, shown } = findVolume(agent, id, flags.role);
   if (shown.used) {
     const hint = 'kill the task that uses it first';
@@ -145,7 +152,7 @@ export async function destroyVolume(
   const change = { action: 'destroy', kind: 'volume', agent_id: agent.id, role, id, size_mb: sizeMb };
   await reportChanges(flags, context, async (report) => {
     if (flags.dryRun === true) return report(`would destroy ${what} with its data`, change);
-    await operatorCall(request, 'DESTROY_VOLUMES', { agent_id: { value: agent.id }, volumes: Resources.of([lot]) });
+    if (!(await destroyOnAgent(request, agent.id, Resources.of([lot])))) throw unconfirmed([id], agent.hostname);
     report(`destroyed ${what}`, change);
   });
 }

@@ -121,6 +121,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     optimisticOffers: new Set(),
     inverseOffers: new Set(),
     operations: new Map(),
+    confirmations: new Map(),
     pinged: false,
     openPings: 0,
   };

@@ -37,6 +37,7 @@ import { addFramework, startFailoverTimeout, NO_OPTIONS } from '../frameworks/fr
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { sendKill } from '../tasks/kill.js';
 import { recoverEnds } from '../offers/time-limits.js';
+import { repeatConfirmations } from '../operations/confirmations.js';
 import { reconcileAgentOperations } from '../operations/feedback.js';
 import { sendCheckpointed } from '../operations/resource-operations.js';
 import { markUnreachable } from './loss.js';
@@ -294,6 +295,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   activateAgent(state, agent);
   sendFrameworkInfos(state, agent, call, effects);
   sendCheckpointed(agent, effects);
+  repeatConfirmations(state, agent, effects);
   reconcileAgentOperations(state, agent, call.operations, effects);
   continueDrain(state, agent, effects);
   if (state.reports.requested.has(agent.id)) scheduleReport(state, agent.id, effects);

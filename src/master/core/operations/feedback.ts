@@ -50,7 +50,7 @@ function keyOf(uuid: Uint8Array): string {
 }
 
 /** A uuid that is unique across masters: a hash of the master's id and a counter. */
-function newUuid(state: MasterState): Uint8Array {
+export function newUuid(state: MasterState): Uint8Array {
   const uuid = new Uint8Array(16);
   const view = new DataView(uuid.buffer);
   const words = [1, 2, 3];
@@ -104,7 +104,12 @@ function removeOperation({ framework, agent, id, uuid }: FeedbackOperation): voi
   agent.operations.delete(keyOf(uuid));
 }
 
-function acknowledge(agent: Agent, operationUuid: Uint8Array, statusUuid: Uint8Array, effects: MasterEffect[]): void {
+export function acknowledge(
+  agent: Agent,
+  operationUuid: Uint8Array,
+  statusUuid: Uint8Array,
+  effects: MasterEffect[],
+): void {
   toAgent(agent, { type: 'OPERATION_STATUS_ACKNOWLEDGEMENT', operationUuid, statusUuid }, effects);
 }
 

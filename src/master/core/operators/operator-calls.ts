@@ -10,7 +10,7 @@ import type { MasterEffect, OperatorCall } from '../events.js';
 import { removeFramework } from '../frameworks/frameworks.js';
 import { type CallResult, type CallOf, DONE, type OperatorHandler, refused } from './handler.js';
 import { OPERATOR_MAINTENANCE_CALLS } from './maintenance.js';
-import { OPERATOR_RESOURCE_CALLS } from './resources.js';
+import { OPERATOR_RESOURCE_CALLS, PROBE_AGENT } from './resources.js';
 import { OPERATOR_ROLE_CALLS } from './roles.js';
 import type { MasterState } from '../state.js';
 import { storeInRegistry } from '../registry-writes.js';
@@ -30,6 +30,7 @@ const HANDLERS: Handlers = {
   ...OPERATOR_MAINTENANCE_CALLS,
   ...OPERATOR_AGENT_CALLS,
   UPDATE_ACCESS,
+  PROBE_AGENT,
   TEARDOWN: {
     check: (state, { frameworkId }) => refused(state.frameworks.has(frameworkId) ? null : NO_FRAMEWORK),
     act(state, { frameworkId }, effects) {

@@ -8,6 +8,7 @@ import { Resources } from '../../../resources/resources.js';
 import { nameOf } from '../views/describe.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
+import { awaitConfirmation } from '../operations/confirmations.js';
 import { convertAgent, readOperation, rescindVolumes } from '../operations/resource-operations.js';
 import type { CallResult, CallOf, OperatorHandler } from './handler.js';
 import type { Agent, MasterState } from '../state.js';
@@ -27,6 +28,13 @@ export const OPERATOR_RESOURCE_CALLS: { readonly [T in ResourceCall['type']]: Op
   DESTROY_VOLUMES: { check, act },
   GROW_VOLUME: { check, act },
   SHRINK_VOLUME: { check, act },
+};
+
+export const PROBE_AGENT: OperatorHandler<CallOf<'PROBE_AGENT'>> = {
+  act(state, { agentId }, effects, request) {
+    const agent = state.agents.get(agentId);
+    return agent === undefined ? NO_AGENT : awaitConfirmation(state, agent, request, effects);
+  },
 };
 
 /** The operations whose error messages name the agent, as in Mesos. */
@@ -50,7 +58,7 @@ function check(state: MasterState, call: ResourceCall): CallResult | null {
 }
 
 /** Performs a call. Throws MeteError (NOT_AVAILABLE) if the resources are in use. */
-function act(state: MasterState, call: ResourceCall, effects: MasterEffect[]): CallResult {
+function act(state: MasterState, call: ResourceCall, effects: MasterEffect[], request: number): CallResult | null {
   const agent = state.agents.get(call.agentId);
   const message = operationOf(call);
   const operation = readOperation(message);
@@ -63,7 +71,8 @@ function act(state: MasterState, call: ResourceCall, effects: MasterEffect[]): C
   rescindForResources(state, agent, needed, effects);
   state.allocator.updateAvailable(agent.id, [operation]);
   convertAgent(state, agent, message, conversions, effects);
-  return { status: 202 };
+  const confirms = call.type === 'DESTROY_VOLUMES' && call.confirms === true;
+  return confirms ? awaitConfirmation(state, agent, request, effects) : { status: 202 };
 }
 
 /** The call as an offer operation. */

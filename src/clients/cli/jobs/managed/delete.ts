@@ -7,6 +7,7 @@ import type { CommandContext } from '../../context.js';
 import { readKnownAgents } from '../../lookup/list-objects.js';
 import type { MasterClient } from '../../master-client.js';
 import { operatorCall } from '../../operator-call.js';
+import { destroyOnAgent, probeAgent, unconfirmed } from '../../operators/confirmed-calls.js';
 import { isVolumeInUse } from '../../operators/volumes.js';
 import { printableCell } from '../../table.js';
 import { explainMissing, untilStopped } from './change.js';
@@ -30,9 +31,16 @@ async function destroyVolumes(
   request: MasterClient,
   doomed: readonly DoomedVolume[],
   report: ReportChange,
+  context: CommandContext,
 ): Promise<void> {
-  const calls = [...Map.groupBy(doomed, (volume) => volume.agent_id)].map(async ([value, own]) => {
-    await operatorCall(request, 'DESTROY_VOLUMES', { agent_id: { value }, volumes: own.map((one) => one.resource) });
+  const calls = [...Map.groupBy(doomed, (volume) => volume.agent_id)].map(async ([agentId, own]) => {
+    const resources = own.map((one) => one.resource);
+    const isConfirmed = await destroyOnAgent(request, agentId, resources);
+    // A repeated command cannot release the disks, because the job forgets its volumes when the agent confirms.
+    for (const volume of own) if (volume.reserved) await releaseDisk(request, volume, context);
+    const ids = own.map(({ id }) => id);
+    if (!isConfirmed) throw unconfirmed(ids, own[0]!.host);
+
     for (const { job, index, id } of own) {
       report(`deleted the volume of ${job}.${index}`, { action: 'delete', kind: 'volume', id });
     }
@@ -77,10 +85,18 @@ async function checkVolumes(
 ): Promise<DoomedVolume[]> {
   const volumes = jobs.flatMap(({ name, volumes: own = [] }) => own.map((volume) => ({ ...volume, job: name })));
   const agents = volumes.length === 0 ? [] : await readKnownAgents(request);
+  // An agent is also probed if the master lists none of its volumes, since their destruction may be unconfirmed.
+  const probes = agents
+    .filter(
+      ({ id, absence, connected }) =>
+        absence === undefined && connected !== false && volumes.some((one) => one.agent_id === id),
+    )
+    .map(async ({ id }) => ((await probeAgent(request, id)) ? id : null));
+  const responding = await Promise.all(probes);
   return volumes.flatMap((volume) => {
     const { id, agent_id: agentId } = volume;
     const agent = agents.find((one) => one.id === agentId);
-    const isAway = agent === undefined || agent.absence !== undefined || agent.connected === false;
+    const isAway = agent === undefined || !responding.includes(agentId);
     const host = agent?.hostname ?? agentId;
     const isUsed = !isAway && areStopped && isVolumeInUse(agent, id);
     if (isUsed === null) return [];
@@ -134,8 +150,7 @@ export async function deleteJobs(names: readonly string[], flags: DeleteFlags, c
   const volumes = await checkVolumes(request, doomed, true);
 
   await reportChanges(flags, context, async (report) => {
-    await destroyVolumes(request, volumes, report);
-    for (const volume of volumes) if (volume.reserved) await releaseDisk(request, volume, context);
+    await destroyVolumes(request, volumes, report, context);
 
     for (const { name } of jobs) {
       await changeJob(request, name, destroys || keeps ? 'delete?volumes=forget' : 'delete');
