@@ -19,6 +19,20 @@ for (const awayMs of [0, 60_000]) {
   });
 }
 
+test('an agent that lost power while its volume was being created keeps its id at another name', () => {
+  const on = new Machines().withDatabase();
+  on.network.cut('a1', 'master');
+  on.create({ name: 'newer', role: 'db', volume: { path: 'data', size: '10MB' } });
+  on.advance(100);
+  on.powerOff('a1');
+  assert.equal(on.cluster.master.state.identities.get(on.id)!.volumes.length, 2);
+
+  on.copy('a1', 'moved');
+  on.boot('moved');
+  assert.deepEqual([[...on.cluster.master.state.agents.keys()], on.cluster.master.state.claimants.size], [[on.id], 0]);
+  assert.equal(on.job('newer').running, 1);
+});
+
 test('the copy of a connected agent stays refused, also after its reboot, a failover and the end of the original', () => {
   const on = new Machines().withDatabase();
   on.copy('a1', 'clone');

@@ -5,7 +5,7 @@
 import type { LinkId } from '../../../base/core.js';
 import type { Lineage } from '../../../protocol/messages/agent.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import type { AgentId } from '../../../protocol/schema/schema.js';
+import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { type AgentIdentity, volumesIn } from '../../../protocol/stored/agent-identity.js';
 import type { MasterEffect } from '../events.js';
 import { toLink, warn } from '../send.js';
@@ -61,6 +61,14 @@ function isRecordOutdated(state: MasterState, id: AgentId, { lineage }: Registra
   return lineage !== undefined && token !== undefined && lineage.serial > token.serial + 1;
 }
 
+/** A job's volume has the id of the task that creates it. If no agent has reported that task, it may have got neither. */
+function isUnconfirmed({ frameworks }: MasterState, volumeId: string): boolean {
+  return [...frameworks.values()].some(({ tasks, unreachableTasks }) => {
+    const task = tasks.get(volumeId as TaskId) ?? unreachableTasks.get(volumeId as TaskId);
+    return task?.statuses.every(({ source }) => source === 'SOURCE_MASTER') === true;
+  });
+}
+
 /** False if there is evidence that the machine has a copy of the agent's work directory, and not the original. */
 function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
   const { lineage, agentInfo } = call;
@@ -77,7 +85,7 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   // Matching identity tokens are not enough: a clone of the work directory has the same tokens, but lacks any volume
   // that was created after the cloning. So also compare the volumes.
   const own = volumeIdsOf(call);
-  return volumesOn(state, id).every((volume) => own.has(volume.id));
+  return volumesOn(state, id).every((volume) => own.has(volume.id) || isUnconfirmed(state, volume.id));
 }
 
 /**
