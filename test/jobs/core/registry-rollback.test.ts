@@ -211,3 +211,25 @@ for (const isRolledBack of [false, true]) {
     assert.equal(on.cluster.jobs!.state.findings !== null, isRolledBack);
   });
 }
+
+test('a note of 0.7.0 on an earlier use of its volume does not hold a database whose agent goes away', () => {
+  const on = running();
+  const restore = on.backUp();
+  settle(on, () => on.apply(DB));
+  const [{ taskId, agentId }] = on.infos();
+  const run = { number: 1, revision: 1, sequence: 1, beginMs: 0, outline: { name: 'db' } };
+  const marks = [{ type: 'launched', taskId, agentId }];
+  on.notes.push({ run, principal: null, fields: {}, specHash: 'former', isOfService: true, after: 1, marks });
+
+  settle(
+    on,
+    () => on.apply(LATER),
+    restore,
+    () => on.apply(LATER),
+    () => on.call({ type: 'RESTART', name: 'db' }),
+    () => on.network.cut('a1', 'master'),
+    () => on.network.healAll(),
+  );
+  assert.doesNotMatch(on.job('db').message, /a later version/);
+  assert.deepEqual(commandsOn(on), ['two']);
+});

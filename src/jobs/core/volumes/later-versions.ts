@@ -5,11 +5,13 @@
 import { withChanges } from '../../../protocol/live-fields.js';
 import type { VolumeUse } from '../../../protocol/messages/volume-use.js';
 import type { StoredVolume } from '../../../protocol/stored/jobs.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import type { ControllerEffects } from '../events.js';
 import { notify } from '../notify.js';
 import { isLost, isOutdated, isService } from '../policies.js';
-import { type Findings, isBeforeRestore } from '../restore/findings.js';
+import { isBeforeRestore } from '../restore/findings.js';
 import { isKnownLaunch, stampIn } from '../restore/task-stamp.js';
+import { launchOrderOf } from '../sequence.js';
 import { amend, type ControllerState, type Job } from '../state.js';
 import { idOf } from '../volumes.js';
 import { ranOtherProgram } from './labels.js';
@@ -25,11 +27,19 @@ export function outdatedText(name: string): string {
 }
 
 /** The last use of a volume, if the registry has lost it, and the job has not accounted for it. */
-function unseenUse(findings: Findings, job: Job, volume: StoredVolume, listed: NamedVolume | undefined): Use | null {
+function unseenUse(
+  state: ControllerState,
+  job: Job,
+  volume: StoredVolume,
+  listed: NamedVolume | undefined,
+): Use | null {
+  const findings = state.findings!;
   const { name } = job.stored.spec;
   const noted = findings.evidence.get(name)?.volumeUses.get(volume.index);
-  const mayBeNoted =
-    listed !== undefined && noted?.agentId === volume.agentId && (listed.report !== null || !job.awaitsAgents);
+  // The note stands in for the record of an absent agent, unless the job knows of a later use.
+  const known = Math.max(sequenceIn(volume.seenUse ?? ''), launchOrderOf(state, job.instances.get(volume.index)));
+  const isLatest = noted?.agentId === volume.agentId && sequenceIn(noted.taskId) > known;
+  const mayBeNoted = listed !== undefined && isLatest && (listed.report !== null || !job.awaitsAgents);
   const use = listed?.report?.use ?? (mayBeNoted ? noted : undefined);
   if (use === undefined || use.taskId === volume.seenUse) return null;
 
@@ -51,7 +61,7 @@ export function keepLaterVersion(
   if (!isService(spec) || findings === null) return;
 
   const byId = new Map(named.map((one) => [one.id, one]));
-  const uses = volumes.map((one) => unseenUse(findings, job, one, byId.get(idOf(one))));
+  const uses = volumes.map((one) => unseenUse(state, job, one, byId.get(idOf(one))));
   if (uses.every((use) => use === null)) return;
 
   amend(state, job, {
