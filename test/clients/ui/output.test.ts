@@ -62,7 +62,8 @@ describe('output in the web UI', { skip: NO_BROWSER }, () => {
     );
 
     const page = await open(t, 'jobs/sweep/logs');
-    await output(page).getByText('29 out 29').waitFor();
+    // The instances load in any order.
+    for (let index = 0; index < 30; index++) await output(page).getByText(`${index} out ${index}`).first().waitFor();
     await page.getByText('Instances 0 to 29 of 200').waitFor();
     assert.equal(await output(page).locator('.line').count(), 30);
     await assertFitsPhone(page);
