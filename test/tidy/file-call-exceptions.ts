@@ -37,6 +37,7 @@ export const OF_MASTER = {
     'framework/modules/worker/project-hooks',
     'framework/modules/worker/project-places',
     'framework/modules/worker/project-wire',
+    'framework/modules/worker/removed-paths',
     'framework/modules/worker/sent-places',
     'framework/modules/worker/shared-modules',
     'framework/modules/worker/use-hooks',

@@ -37,6 +37,11 @@ const FILES = {
   '.history': 'first',
   ...Object.fromEntries(CHANGED.map((name) => [`changed/${name}`, 'first'])),
   'moved/inner.txt': 'first',
+  ...Object.fromEntries(
+    ['a', 'b', 'c', 'd', 'e', 'list/a', 'list/b', 'tree/deep/a', 'full/a'].map((name) => [`old/${name}`, '']),
+  ),
+  'use/tests.cjs': `const { parentPort, workerData } = require('worker_threads');
+    parentPort.postMessage(workerData.map((path) => require('fs').existsSync(path)));`,
   'use/looks.cjs': `let text = 'default'; try { text = require('fs').readFileSync('data/a.csv', 'utf8'); } catch {}
     const { parentPort } = require('worker_threads');
     parentPort ? parentPort.postMessage(text) : process.send(text, () => process.disconnect());`,
@@ -76,6 +81,16 @@ const EQUAL: Record<string, string> = {
     fs.rmSync('out', { recursive: true }); const isLeft = fs.existsSync('out/former.txt');
     fs.mkdirSync('out'); fs.writeFileSync('out/last.txt', '');
     return [all, isLeft, fs.readdirSync('out')];`,
+  removals: `if (fs.existsSync('old/a')) fs.unlinkSync('old/a');
+    fs.rmSync('old/b'); await fs.promises.access('old/c'); await fs.promises.unlink('old/c');
+    await fs.promises.rm('old/d'); await fs.promises.rm('old/tree', { recursive: true });
+    for (const name of fs.readdirSync('old/list')) fs.unlinkSync(join('old/list', name));
+    fs.rmdirSync('old/list');
+    const failing = [['unlink', 'a'], ['unlink', 'none'], ['unlink', 'full'], ['rm', 'full'], ['rmdir', 'full']];
+    const codes = await Promise.all(failing.map(([name, path]) => fs.promises[name]('old/' + path).catch(({ code }) => code)));
+    const { Worker } = await import('node:worker_threads'), workerData = ['old/a', 'old/e', 'old/tree/deep/a', 'old/list'];
+    const [inThread] = await once(new Worker(new URL('./tests.cjs', import.meta.url), { workerData }), 'message');
+    return [codes, inThread, fs.readdirSync('old', { recursive: true }).sort()];`,
   changes: `fs.appendFileSync('.history', ' second'); fs.renameSync('.history', '.former');
     fs.appendFileSync('new.txt', 'one'); fs.appendFileSync('new.txt', ' two');
     fs.mkdirSync('changed', { recursive: true }); fs.appendFileSync('changed/replace', 'last', { flag: 'w' });
@@ -130,6 +145,12 @@ const CHANGES: typeof NEEDS = {
   sqlite: [
     `const { DatabaseSync } = await import('node:sqlite');
     return new DatabaseSync('shop.db').prepare('SELECT count(*) AS tables FROM sqlite_schema').get().tables;`,
+    'shop.db',
+  ],
+  'sqlite-uri': [
+    `const { DatabaseSync } = await import('node:sqlite');
+    return ['file::memory:', 'file:README.md?mode=memory', 'file:sh%6Fp.db', 'file:' + join(here, '../shop.db?mode=ro')]
+      .map((uri) => new DatabaseSync(uri).prepare('SELECT count(*) AS tables FROM sqlite_schema').get().tables);`,
     'shop.db',
   ],
   // It comes last, since the reference removes a folder that each call sends.

@@ -16,8 +16,9 @@ import { MIB } from '../../../base/size.js';
 import { LOG_FILE } from '../../../containers/sandbox/log-folder.js';
 import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
 import { isBelow } from './link-trees.js';
-import { type Place, ProjectPlaces, statOf, upFrom } from './project-places.js';
+import { type Place, ProjectPlaces, statOf } from './project-places.js';
 import { type Answer, digestOf, type EntryKind, type FileFacts, type FileUse, type Question } from './project-wire.js';
+import { RemovedPaths } from './removed-paths.js';
 import type { ThreadSettings } from './sent-code.js';
 
 /** The path to use. Facts instead: the caller has it, and a test must say so. */
@@ -34,10 +35,9 @@ export interface Caller {
 
 /** In the sandbox. */
 const FETCHED_FOLDER = '.mete-settings';
+const REMOVED_FOLDER = '.mete-removed';
 /** A long call that waits for a file of its caller sees it after this time. */
 const ANSWER_MS = 1000;
-/** Bounds the memory for calls that each remove a file of their own. Forgetting one can only fail a call. */
-const MAX_REMOVED = 10_000;
 
 export function kindOf(entry: Pick<Stats, 'isDirectory' | 'isSymbolicLink'>): EntryKind {
   return entry.isSymbolicLink() ? 'link' : entry.isDirectory() ? 'folder' : 'file';
@@ -75,8 +75,7 @@ function isFolder({ mode }: FileFacts): boolean {
 /** All methods must run within `withRealPaths`, and take absolute paths. */
 export class ProjectFiles {
   readonly places: ProjectPlaces;
-  /** The paths that this thread has removed. The caller's versions no longer count. */
-  private readonly removed = new Set<string>();
+  private readonly removed: RemovedPaths;
   private readonly answers = new Map<string, Answer | null>();
   private answeredMs = 0;
   /** Whether a file of the agent equals the caller's, by its path and the times of both. */
@@ -89,6 +88,7 @@ export class ProjectFiles {
     private readonly keepsAnswers: boolean,
   ) {
     this.places = new ProjectPlaces(settings);
+    this.removed = new RemovedPaths(join(settings.sandbox, REMOVED_FOLDER));
   }
 
   forget(): void {
@@ -100,7 +100,6 @@ export class ProjectFiles {
     if (place === null) return path;
 
     if (removes) this.removed.add(place.here);
-    if (this.removed.size > MAX_REMOVED) this.removed.delete(this.removed.values().next().value!);
 
     // Modules that were stored without a list of their project rely on writing beside the copies of their scripts.
     const copy = this.settings.project === undefined ? this.places.folderOfScripts(dirname(place.here)) : null;
@@ -118,6 +117,23 @@ export class ProjectFiles {
     const isOutdated =
       this.sentVersionOf(path) !== target && orElse(() => digestOf(target) !== digestOf(source), false);
     return isOutdated ? this.refuse(path, 'of which its agent has another version') : target;
+  }
+
+  /** As `targetOf`, for a removal. It succeeds or fails as for the caller, also if only the caller has the path. */
+  prepareRemoval(path: string, removes: 'file' | 'folder' | 'tree'): string {
+    const place = this.places.placeOf(path, true);
+    if (place === null) return path;
+
+    const own = orElse(() => fs.lstatSync(place.here, { throwIfNoEntry: false }), undefined);
+    const facts = own?.isDirectory() === false ? null : this.factsForRemoval(place);
+    if (facts === null) return this.targetOf(path, true);
+
+    const kind = isFolder(facts) && !facts.isLink ? 'folder' : 'file';
+    const succeeds = removes === 'tree' || (removes === kind && (kind === 'file' || !this.list(path)?.size));
+    if (!succeeds) return kind === 'file' ? place.here : this.removed.createStandIn('full folder');
+
+    this.removed.addTombstone(place.here);
+    return own === undefined ? this.removed.createStandIn(kind) : place.here;
   }
 
   /** Without a question: the sent copy of a file, if the agent's must not be used; else the path. */
@@ -151,7 +167,7 @@ export class ProjectFiles {
     const { here, isPrivate } = place;
     const isTop = here === this.settings.workingDirectory;
     const sent = this.places.sentCopyOf(place.original);
-    if (this.isRemoved(here) || (sent === here && !isTop)) return null;
+    if (this.removed.has(here) || (sent === here && !isTop)) return null;
 
     const wanted = this.entriesOfCaller(place, sent);
     if (wanted === null && !isTop) return null;
@@ -195,8 +211,13 @@ export class ProjectFiles {
     return answer === null || isWrittenSince(this.startOf(answer), statOf(path));
   }
 
-  private isRemoved(path: string): boolean {
-    return this.removed.size > 0 && [...upFrom(path)].some((one) => this.removed.has(one));
+  /** Null unless the caller has a version that counts for a removal. Its folder must be private, or on the agent. */
+  private factsForRemoval({ here, isPrivate, original, paths }: Place): FileFacts | null {
+    if (!isPrivate && (this.places.isShared(here) || !fs.existsSync(dirname(here)))) return null;
+    if (this.removed.has(here) || this.places.sentCopyOf(original) === here) return null;
+
+    const found = this.ask({ paths, use: 'test' })?.found;
+    return typeof found === 'object' ? found : null;
   }
 
   private startOf({ ageMs }: Answer): number {
@@ -211,7 +232,7 @@ export class ProjectFiles {
     const isOfCalls = isPrivate
       ? own !== undefined
       : own?.isFile() === true && isWrittenSince(this.settings.startedMs, own);
-    if (isOfCalls || this.isRemoved(here)) return here;
+    if (isOfCalls || this.removed.has(here)) return here;
 
     const sent = this.places.sentCopyOf(original);
     if (sent !== null && (sent === here || fs.existsSync(sent))) return sent;

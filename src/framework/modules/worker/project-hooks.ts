@@ -1,8 +1,10 @@
 /** Applies the decisions of project-files.ts to the functions of `node:fs`, and to `node:sqlite`. */
-import fs, { type Dir, type Dirent, type Stats } from 'node:fs';
+import fs, { type Dir, type Dirent, type RmOptions, type Stats } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join, resolve } from 'node:path';
+import { unescape } from 'node:querystring';
 import type { DatabaseSyncOptions } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { type Change, changeArguments, changeFileFunctions, pathIn } from './change-arguments.js';
 import { statOf } from './project-places.js';
@@ -25,10 +27,11 @@ const USES: Readonly<Record<string, readonly (Use | null)[]>> = {
   link: ['update', 'write'],
   symlink: [null, 'write'],
   ...Object.fromEntries(['openAsBlob', 'readFile', 'readlink'].map((name) => [name, ['read']])),
-  ...Object.fromEntries(['rm', 'rmdir', 'unlink'].map((name) => [name, ['remove']])),
   ...Object.fromEntries(['mkdir', 'mkdtemp'].map((name) => [name, ['write']])),
   ...Object.fromEntries(['chmod', 'truncate', 'utimes'].map((name) => [name, ['update']])),
 };
+
+const SQLITE_URI = /^file:(?:\/\/(?:localhost)?(?=\/))?([^?#]*)(\?[^#]*)?/;
 
 /** The types of entries in libuv. */
 const DIRENT_TYPES = { file: 1, folder: 2, link: 3 };
@@ -98,6 +101,15 @@ class ProjectHooks {
     if (found !== whole) given[at] = (found as string) + (path.endsWith('/') ? '/' : '');
   }
 
+  remove(name: string, given: unknown[]): void {
+    const path = pathIn(given[0]);
+    if (path === null) return;
+
+    const isTree = (given[1] as RmOptions | undefined)?.recursive === true;
+    const found = this.files.prepareRemoval(resolve(path), isTree ? 'tree' : name === 'rmdir' ? 'folder' : 'file');
+    if (found !== resolve(path)) given[0] = found;
+  }
+
   test(name: string, given: unknown[]): ReturnType<Change> {
     const path = pathIn(given[0]);
     const whole = path === null ? null : resolve(path);
@@ -136,6 +148,18 @@ class ProjectHooks {
       }),
     );
     return (opened) => (name === 'opendir' ? withEntries(opened as Dir, listed as Dirent[]) : listed);
+  }
+
+  /** SQLite takes a path, or a `file:` URI, which may be relative and have parameters. */
+  openDatabase(given: unknown[], isReadOnly: boolean): void {
+    const [, inUri, query = ''] = SQLITE_URI.exec(String(given[0])) ?? [];
+    const mode = new URLSearchParams(query).get('mode');
+    const path = inUri === undefined ? pathIn(given[0]) : unescape(inUri);
+    if (path === ':memory:' || mode === 'memory') return;
+
+    const led = [path];
+    this.lead(led, 0, isReadOnly || mode === 'ro' ? 'read' : 'update');
+    if (led[0] !== path) given[0] = inUri === undefined ? led[0] : pathToFileURL(led[0]!).href + query;
   }
 
   /** Node copies or moves a tree in native code, so all of it must be in one place. */
@@ -199,6 +223,7 @@ export function hookProject(files: ProjectFiles, standIn: string, applies: () =>
   for (const one of [fs.realpath, fs.realpathSync]) changeArguments(one, 'native', realpath);
   for (const name of ['access', 'exists', 'lstat', 'stat', 'realpath']) hook(name, (given) => hooks.test(name, given));
   for (const name of ['opendir', 'readdir']) hook(name, (given) => hooks.list(name, given));
+  for (const name of ['rm', 'rmdir', 'unlink']) hook(name, (given) => hooks.remove(name, given));
   hook('cp', (given) => hooks.transfer(given, 'read'));
   hook('rename', (given) => {
     const [source] = given;
@@ -214,7 +239,7 @@ export function hookProject(files: ProjectFiles, standIn: string, applies: () =>
 
   const openDatabase: Change = (given) => {
     const isReadOnly = (given[1] as DatabaseSyncOptions | undefined)?.readOnly === true;
-    if (given[0] !== ':memory:') hooks.lead(given, 0, isReadOnly ? 'read' : 'update');
+    hooks.openDatabase(given, isReadOnly);
   };
   changeArguments(loadSqlite() ?? {}, 'DatabaseSync', ofUser(openDatabase));
 
