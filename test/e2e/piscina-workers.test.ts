@@ -53,6 +53,8 @@ const FILES = {
   'sent/late.cjs': "module.exports = import('./uses.mjs');",
   'sent/registers.mjs': "import list, { Base } from '../registry.mjs'; list.push(new Base());",
   'sent/counts.mjs': "import { add, count } from '../counter.mjs'; add(); export default count;",
+  'sent/colors.mjs': "import { Color } from '../color.mjs'; export default Color.Green;",
+  'color.mjs': 'export var Color; (function (Color) { Color.Green = 1; })(Color || (Color = {}));',
   'counter.mjs': 'export let count = 0; export const add = () => count++;',
   'base.mjs': 'await 0; export class Base {}',
   'registry.mjs': "export * from './base.mjs'; export default [];",
@@ -98,6 +100,11 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     'data',
   ],
   'computed.mjs': ['export default async (path) => (await import(path)).default;', './sent/uses.mjs', ['sent']],
+  'enum.mjs': [
+    "import { Color } from './color.mjs'; export default async (path) => Color.Green + (await import(path)).default;",
+    './sent/colors.mjs',
+    ['sent', 'color.mjs'],
+  ],
   'src/view.mjs': [
     `${READ} export default () => read(new URL('../assets/views/a.html', import.meta.url)) + read('rows.csv');`,
     '',

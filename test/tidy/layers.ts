@@ -126,7 +126,7 @@ export const MODULES: readonly SourceModule[] = [
       msgpackr: '',
       ignore: 'ignore-rules',
       typescript: 'decorator-metadata',
-      acorn: 'function-marks',
+      acorn: 'function-',
     },
     { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),

@@ -151,7 +151,7 @@ export function sourceFiles(packages: BundlePackages, configs: TypeScriptConfigs
 
         const compiled = (await metadata.compile(path, text)) ?? (await configs.compile(path, text)) ?? text;
         const code = withParent(packages, path, await preparedCode(packages, path, compiled));
-        const contents = sharesNamespaces && isOwn(packages, path, text) ? await withSharedNamespace(path, code) : code;
+        const contents = sharesNamespaces && isOwn(packages, path, text) ? withSharedNamespace(path, code) : code;
         return isPlain && contents === text ? null : { contents, loader: 'default' };
       });
     },

@@ -25,13 +25,6 @@ const CALL = /(?<![\w$#]|[^.]\.)(require\.resolve|require|import\.meta\.resolve|
 const LITERAL_CALL = /(?:require|import)\s*\(\s*(?:'[^'\n]*'|"[^"\n]*")\s*[,)]/y;
 const TOKEN = /(["'`])(?:\\[^]|(?!\1)[^\\])*\1|\?[.?]|[^]/y;
 const ASSIGNED = /(?<![\w$.])([A-Za-z_$][\w$]*)(?:\s*=(?![=>])| (?:of|in) )/g;
-const VARIABLE = String.raw`([\p{ID_Continue}$]+)`;
-/** In plain code: an assignment, an increment, and a declaration without a value. */
-const CHANGES = [
-  String.raw`(?<![\p{ID_Continue}$.]|\b(?:const|let|var) )${VARIABLE}(?:(?:[-+*/%&|^?]{1,2}|<<|>>>?)?=(?![=>])|\+\+|--)`,
-  String.raw`(?:\+\+|--)${VARIABLE}(?![\p{ID_Continue}$.[])`,
-  String.raw`\b(?:let|var) ${VARIABLE}[;,]`,
-].map((source) => new RegExp(source, 'gu'));
 const STRICT = /^(?:\s|\/\/.*\r?\n|\/\*(?:[^*]|\*(?!\/))*\*\/|#!.*\r?\n)*(['"])use strict\1/;
 const OF_COMMONJS = ['exports', 'module', 'require', '__dirname', '__filename'];
 
@@ -107,17 +100,6 @@ export async function loadsIn(path: string, text: string, which: 'all' | 'late')
     return { callee: callees.get(at)!, at, requests: requestsAt(code, call.index + call[0].length) };
   });
   return loads.sort((a, b) => a.at - b.at);
-}
-
-/** The variables that may change after their declaration, in any scope, and the names by which they are exported. */
-export async function assignedNames(path: string, text: string): Promise<string[]> {
-  const code = await plainCode(path, text);
-  const names = new Set(CHANGES.flatMap((form) => Array.from(code.matchAll(form), ([, name]) => name!)));
-
-  for (const [, local, exported] of code.matchAll(/[{,]([\w$]+) as ([\w$]+)/g)) {
-    if (names.has(local!)) names.add(exported!);
-  }
-  return [...names];
 }
 
 /** False for a text with the syntax of ES modules. */

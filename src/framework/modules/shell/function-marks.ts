@@ -26,7 +26,7 @@ const OPTIONS: Acorn.Options = { ecmaVersion: 'latest', sourceType: 'module', pr
 const COMPILED = /^\/\/[#@] sourceMappingURL=/m;
 const STATIC = /static(?:\s|\/\*[^]*?\*\/|\/\/.*)*/y;
 
-function isNode(value: unknown): value is Acorn.AnyNode {
+export function isNode(value: unknown): value is Acorn.AnyNode {
   return typeof (value as Partial<Acorn.Node> | null)?.type === 'string';
 }
 

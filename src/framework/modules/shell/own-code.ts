@@ -10,7 +10,8 @@
  */
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
-import { assignedNames, type Callee, compilesAsScript, isStrict, type Load, loadsIn } from './code-loads.js';
+import { type Callee, compilesAsScript, isStrict, type Load, loadsIn } from './code-loads.js';
+import { lateAssignedNames } from './function-assignments.js';
 import { withMarks } from './function-marks.js';
 import { matchesOf } from './named-files.js';
 import { isCommonJs } from './package-folders.js';
@@ -93,11 +94,11 @@ export function importsFiles(code: string): boolean {
 }
 
 /** Lets the files that Node imports use this instance of an ES module. The bundler then keeps all of its exports. */
-export async function withSharedNamespace(path: string, code: string): Promise<string> {
+export function withSharedNamespace(path: string, code: string): string {
   if (!/\.m?js$/.test(path) || isCommonJs(path)) return code;
 
   const url = JSON.stringify(pathToFileURL(path).href);
-  const share = `globalThis.meteShareNamespace?.(${url}, __meteSelf, ${JSON.stringify(await assignedNames(path, code))});`;
+  const share = `globalThis.meteShareNamespace?.(${url}, __meteSelf, ${JSON.stringify(lateAssignedNames(code))});`;
   return `import * as __meteSelf from ${JSON.stringify(path)};${code}\n;${share}`;
 }
 

@@ -16,7 +16,7 @@ type Namespace = Readonly<Record<string, unknown>>;
 const namespaces = new Map<string, Namespace>();
 /** The URLs of those that no hook knows yet. */
 const unhooked: string[] = [];
-/** The exported names that modules assign to. */
+/** The exported names that modules may assign to after their evaluation. */
 const variables: (readonly [owner: Namespace, name: string])[] = [];
 
 /** The paths of a client's file on the agent. */
