@@ -1,6 +1,6 @@
 /** The life of a cluster that machines and people join with tokens, from the commands in docs/operate/deploy.md. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { NO_NETWORK } from '../../faults/network.js';
@@ -110,6 +110,9 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     await first.until('mete logs guest', /started/);
     const running = [command, guest.run('mete run pi --points 1000000000000')];
     await first.until('mete frameworks', /mete pi/);
+    const listed = join(guest.directory, 'services');
+    running.push(guest.run(`mete services --watch --format nginx --out ${listed}`));
+    await waitFor('the list of services', () => existsSync(listed));
 
     const program = `import { connect } from '${join(PROGRAM, '../../index.js')}';
       const cluster = await connect('${MASTER}', { role: 'guests', onLog: () => undefined });

@@ -48,7 +48,7 @@ export interface ServiceWatch {
   readonly signal: AbortSignal;
 }
 
-/** Reconnects for ever. Throws MeteError if a master rejects the first request, and the reason of the signal. */
+/** Reconnects for ever. Throws the signal's reason, or MeteError for a rejected first request or a revoked user. */
 export async function watchServices(request: MasterClient, watch: ServiceWatch): Promise<never> {
   const { name, onList, say, signal } = watch;
   const backoff = createBackoff(100, 1_000);
@@ -77,6 +77,8 @@ export async function watchServices(request: MasterClient, watch: ServiceWatch):
       await request(`${pathOf(name)}?${list === null ? '' : 'resume&'}watch`, undefined, read);
     } catch (error) {
       if (!(error instanceof MeteError) || (error.code !== 'UNAVAILABLE' && list === null)) throw error;
+      if (error.facts.isRevoked === true) throw error;
+
       const isDeleted = name !== undefined && error.code === 'NOT_FOUND' && failure !== error.code;
       if (isDeleted && list !== null) {
         list = withoutInstances(list);
