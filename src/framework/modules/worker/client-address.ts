@@ -2,6 +2,7 @@
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { timerMs } from '../../../base/duration.js';
+import { blockWrites } from './blocking-writes.js';
 
 /** A URL of the client, and with TLS its certificate. */
 export interface ClientAddress {
@@ -13,8 +14,15 @@ const CONNECT_MS = 10_000;
 /** For `responseMs`: a paused client responds when it resumes. */
 export const NO_TIMEOUT = 0;
 
-/** Opens a connection for frames. `responseMs`: the kernel accepts connections also for a client that is paused. */
-export async function connectTo({ url, ca }: ClientAddress, responseMs: number = CONNECT_MS): Promise<Socket> {
+/**
+ * Opens a connection for frames. `responseMs`: the kernel accepts connections also for a client that is paused.
+ * `isBlocking`: a write stops the thread while the send buffer is full.
+ */
+export async function connectTo(
+  { url, ca }: ClientAddress,
+  responseMs: number = CONNECT_MS,
+  isBlocking = false,
+): Promise<Socket> {
   const tls = ca === undefined ? null : await import('../../../platform/tls/write-through.js');
   const { host, hostname, port, pathname, protocol } = new URL(url);
   const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'http:' ? 80 : 443)) };
@@ -36,5 +44,6 @@ export async function connectTo({ url, ca }: ClientAddress, responseMs: number =
   });
 
   tcp.setTimeout(0);
+  if (isBlocking) blockWrites(tcp);
   return socket;
 }

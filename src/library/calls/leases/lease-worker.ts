@@ -257,7 +257,7 @@ class LeaseWorker {
 
 export default {
   async run(piece: ClientAddress, task: RunContext<never>): Promise<Totals> {
-    current = new LeaseWorker(await connectTo(piece, RESPONSE_MS), task);
+    current = new LeaseWorker(await connectTo(piece, RESPONSE_MS, true), task);
     return current.serve();
   },
 };
