@@ -75,6 +75,30 @@ test('a function that never awaits sends its output and progress at once', async
   await assert.rejects(call, /enough/);
 });
 
+test('a function that never awaits sends more output than the buffers of the kernel take', async () => {
+  const floods = (bytes: number): never => {
+    process.stdout.write(Buffer.alloc(bytes, '.'));
+    console.log('last');
+    for (;;);
+  };
+  let received = 0;
+  const stop = new AbortController();
+  const onOutput = (_stream: string, bytes: Uint8Array): void => void (received += bytes.length);
+  const call = secured.run(floods, 40_000_000, { memMb: 512, signal: stop.signal, onOutput });
+
+  await until(() => received === 40_000_005).finally(() => stop.abort(new Error('enough')));
+  await assert.rejects(call, /enough/);
+});
+
+test('many short lines without an await fit into the memory of a call', async () => {
+  const chats = (count: number): void => {
+    for (let i = 0; i < count; i++) console.log('item');
+  };
+  let received = 0;
+  await secured.run(chats, 200_000, { onOutput: (_stream, bytes) => void (received += bytes.length) });
+  assert.equal(received, 1_000_000);
+});
+
 test('a function that ends its thread keeps its output and the reason', async () => {
   const exits = (): never => {
     for (const line of ['one', 'two']) console.log(line);

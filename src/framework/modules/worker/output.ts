@@ -4,6 +4,44 @@ import type { Socket } from 'node:net';
 
 export const STREAMS = ['stdout', 'stderr'] as const;
 
+/** Each write that waits in a stream costs several hundred bytes, so this many are joined. */
+const JOINED_WRITES = 1000;
+
+type Callback = (error?: Error | null) => void;
+
+/** Joins the writes to a full stream. They must have the same callback, as those of `console` do. */
+class JoinedWrites {
+  private readonly chunks: Buffer[] = [];
+  private callback: Callback | undefined;
+  private bound: Callback | undefined;
+  private isScheduled = false;
+
+  constructor(private readonly write: (bytes: Buffer, done: Callback) => void) {}
+
+  add(bytes: Buffer, callback: Callback | undefined): void {
+    if (callback !== this.callback || this.chunks.length === JOINED_WRITES) this.flush();
+    if (this.chunks.length === 0) [this.callback, this.bound] = [callback, callback && AsyncResource.bind(callback)];
+    this.chunks.push(bytes);
+
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    process.nextTick(() => {
+      this.isScheduled = false;
+      this.flush();
+    });
+  }
+
+  flush(): void {
+    const { bound } = this;
+    const count = this.chunks.length;
+    if (count === 0) return;
+
+    this.write(Buffer.concat(this.chunks.splice(0)), (error) => {
+      for (let i = 0; i < count; i++) bound?.(error);
+    });
+  }
+}
+
 /**
  * Passes what is written to the standard streams to `onWrite`, with the index of the stream. It returns whether to
  * write the bytes, too. The result ends the tap.
@@ -16,22 +54,32 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
     const emit = Reflect.get(stream, 'emit') as (...given: unknown[]) => boolean;
     // After `drain`, a writer resumes in its own async context, so its output is attributed to the right call.
     // A writer waits after a refused write, or without any if it finds the stream full of an earlier call's output.
-    let emitDrain = emit;
-    const noteWait = (): void => void (emitDrain = AsyncResource.bind(emit, 'drain', stream));
+    let waiter: AsyncResource | undefined;
+    const noteWait = (): void => void (waiter = new AsyncResource('drain'));
     const noteListener = (event: string | symbol): void => {
       if (event === 'drain') noteWait();
     };
-    const emitTap = (...given: unknown[]): boolean => (given[0] === 'drain' ? emitDrain : emit).apply(stream, given);
+    const emitTap = (...given: unknown[]): boolean =>
+      given[0] === 'drain' && waiter !== undefined
+        ? waiter.runInAsyncScope(emit, stream, ...given)
+        : emit.apply(stream, given);
+    const joined = new JoinedWrites((bytes, done) => write.call(stream, bytes, done));
     const tap = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
       const encoding = typeof rest[0] === 'string' ? (rest[0] as BufferEncoding) : 'utf8';
       const bytes = typeof chunk === 'string' ? Buffer.from(chunk, encoding) : Buffer.from(chunk);
       if (isOver) return write.call(stream, chunk, ...rest);
-      const done = typeof rest.at(-1) === 'function' ? AsyncResource.bind(rest.pop() as () => void) : undefined;
+      const done = typeof rest.at(-1) === 'function' ? (rest.pop() as Callback) : undefined;
       if (!onWrite(index, bytes)) {
         if (done !== undefined) process.nextTick(done);
         return true;
       }
-      const hasRoom = write.call(stream, chunk, rest[0], done);
+      if (stream.writableNeedDrain) {
+        joined.add(bytes, done);
+        noteWait();
+        return false;
+      }
+      joined.flush();
+      const hasRoom = write.call(stream, chunk, rest[0], done && AsyncResource.bind(done));
       if (!hasRoom) noteWait();
       return hasRoom;
     };
@@ -51,6 +99,7 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
     stream.emit = emitTap;
     stream.on('newListener', noteListener);
     return (): void => {
+      joined.flush();
       stream.off('newListener', noteListener);
       // Other code may have replaced the taps in turn.
       if (stream.write === tap) stream.write = write;
