@@ -180,14 +180,14 @@ function inactivityOf({ agents }: ControllerState, instance: Instance): string {
 
 /**
  * Whether an update leaves an instance running for now, because its only agent may take no new task. The list of
- * agents is polled, so an agent that returns can confirm its instance before the list has its status. Health does not
- * matter: while its agent is silent, an instance that serves counts as unhealthy.
+ * agents is polled, so it may be behind the status of the task, or ahead of it; both must say that the agent is there.
+ * Health does not matter: while its agent is silent, an instance that serves counts as unhealthy.
  */
 function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
   if (!isOld(instance) || homeOf(instance) === null) return false;
 
   const status = homeStatusOf(state, instance);
-  return status !== 'active' && status !== 'draining';
+  return instance.task?.isUnconfirmed === true || (status !== 'active' && status !== 'draining');
 }
 
 /** The next step of an update. */
