@@ -137,7 +137,11 @@ export async function succeed(world: World, user: string, args: readonly string[
   if (result.status !== 0 && world.faultEnd !== null) {
     usedAllowances.add('a command failed during a fault');
     await world.faultEnd;
-    result = await world.client.mete(user, args);
+    // Agents need a moment to reconnect, and a volume is destroyed only through its agent.
+    await world.judge.eventually('progress', async () => {
+      result = await world.client.mete(user, args);
+      return /its agent \S+ is away/.test(result.summary) ? result.summary : null;
+    });
   }
 
   world.judge.check(promise, result.status === 0, result.summary);
