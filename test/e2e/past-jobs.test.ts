@@ -40,6 +40,7 @@ forEachSetup((setup) => {
     assert.equal((await ask('/apply', { jobs })).status, 200);
     await cluster.restartMaster();
     await waitFor('the leader', async () => (await ask('/jobs?limit=0')).status === 200);
+    await waitFor('the agent', async () => (await cluster.state()).activated_slaves === 1);
     assert.equal((await ask('/jobs/good?archived=no')).status, 404);
   });
   after(() => ground.close());
