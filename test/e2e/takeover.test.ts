@@ -13,7 +13,7 @@ const SERVICE = { role: 'ads', restart: 'always', shutdownDelay: '0s', resources
 describe('a team of alice and bob', { skip: SECURED.missing }, () => {
   let ground: Ground;
   let cluster: Cluster;
-  before(async () => {
+  const start = async (masterFlags: readonly string[] = []): Promise<void> => {
     ground = await openGround();
     const [acls, workDir, audit] = ['team.json', 'master', 'audit'].map((name) => join(ground.directory, name));
     const example = readFileSync(new URL('../../docs/examples/acls.json', import.meta.url), 'utf8');
@@ -30,9 +30,10 @@ describe('a team of alice and bob', { skip: SECURED.missing }, () => {
       setup: SECURED,
       agents: 1,
       resources: 'cpus:4;mem:2048;disk:100;ports:[31000-31009]',
-      masterFlags: ['--acls', acls!, '--work-dir', workDir!, '--audit-log', audit!],
+      masterFlags: ['--acls', acls!, '--work-dir', workDir!, '--audit-log', audit!, ...masterFlags],
     });
-  });
+  };
+  before(() => start());
   after(() => ground.close());
 
   const apply = async (person: Person, jobs: readonly object[], more = {}): Promise<string> => {
@@ -152,4 +153,51 @@ describe('a team of alice and bob', { skip: SECURED.missing }, () => {
     assert.match(await apply('bob', chain), /^200/);
     assert.equal((await jobWhen('two', () => true)).principal, 'bob');
   });
+
+  for (const order of [
+    ['takeover', 'silence'],
+    ['silence', 'takeover'],
+    ['takeover', 'silence', 'failover'],
+  ] as const) {
+    test(`an instance that returns before its replacement is healthy stays, after ${order.join(', ')}`, async () => {
+      await ground.close();
+      await start(['--agent-ping-timeout', '1secs', '--max-agent-ping-timeouts', '3']);
+      const { child } = cluster.agents[0]!.running;
+
+      // Only the first task becomes healthy.
+      const gate = join(ground.directory, 'gate');
+      const web = {
+        ...SERVICE,
+        name: 'web',
+        command: `test -e ${gate} || touch ready; exec sleep 600`,
+        health: { type: 'command', command: 'test -e ready', interval: '1secs', gracePeriod: '5mins' },
+      };
+      assert.match(await apply('alice', [web]), /^200/);
+      const first = taskOf(await jobWhen('web', ({ healthy }) => healthy === 1));
+      writeFileSync(gate, '');
+      await cluster.addAgent();
+      await waitFor('the second agent', async () => (await cluster.state()).activated_slaves === 2);
+
+      const steps = {
+        takeover: async () => assert.match(await apply('bob', [web]), /^200/),
+        silence: async () => {
+          child.kill('SIGSTOP');
+          await jobWhen('web', (job) => job.running === 1 && taskOf(job) !== first);
+        },
+        failover: () => cluster.restartMaster(undefined, undefined, 'SIGTERM'),
+      };
+      try {
+        for (const step of order) await steps[step]();
+      } finally {
+        child.kill('SIGCONT');
+      }
+      await waitFor('the agent to return', async () => (await cluster.state()).activated_slaves === 2);
+      await waitFor('one of the two tasks to end', async () => (await activeTasks()).length === 1);
+      assert.deepEqual(await activeTasks(), [first]);
+      assert.equal(taskOf(await jobWhen('web', ({ healthy }) => healthy === 1)), first);
+
+      assert.match(await apply('bob', [{ ...web, count: 0 }]), /^200/);
+      await waitFor('its new owner to end it', async () => (await activeTasks()).length === 0);
+    });
+  }
 });

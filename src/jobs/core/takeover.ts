@@ -5,7 +5,7 @@
  */
 import { defined } from '../../base/defined.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
-import type { TaskId } from '../../protocol/schema/schema.js';
+import type { AgentId, TaskId } from '../../protocol/schema/schema.js';
 import { type JobEntry, noJobs } from '../../protocol/stored/jobs.js';
 import { awaitedJobsOf } from './after.js';
 import { submit } from './apply.js';
@@ -21,12 +21,22 @@ export interface ForeignJob {
   readonly job: Job;
 }
 
+/** The tasks of a job, with their agents. A silent task counts, since the job takes it back if it returns in time. */
+function tasksOf({ instances }: Job): Map<TaskId, AgentId> {
+  const tasks = new Map<TaskId, AgentId>();
+  for (const { task, silent } of instances.values()) {
+    if (task !== null) tasks.set(task.id, task.agentId);
+    if (silent !== null) tasks.set(silent.taskId, silent.agentId);
+  }
+  return tasks;
+}
+
 /** The principals in whose frameworks the inherited tasks of a job run; '' stands for none. */
-export function inheritedTasks({ stored, instances }: Job): [TaskId, string][] {
-  const { inherited } = stored;
+export function inheritedTasks(job: Job): [TaskId, string][] {
+  const { inherited } = job.stored;
   if (inherited === undefined) return [];
 
-  const tasks = [...instances.values()].flatMap(({ task }) => task?.id ?? []);
+  const tasks = [...tasksOf(job).keys()];
   return tasks.filter((taskId) => Object.hasOwn(inherited, taskId)).map((taskId) => [taskId, inherited[taskId]!]);
 }
 
@@ -84,11 +94,8 @@ export function planTakeover(
 export function handOver({ state: from, job }: ForeignJob, to: ControllerState, credential: string | undefined): Job {
   const { name } = job.stored.spec;
   const earlier = new Map(inheritedTasks(job));
-  const tasks = [...job.instances.values()].flatMap(({ task }) =>
-    task === null
-      ? []
-      : [{ taskId: task.id, agentId: task.agentId, host: earlier.get(task.id) ?? from.principal ?? '' }],
-  );
+  const hostOf = (taskId: TaskId): string => earlier.get(taskId) ?? from.principal ?? '';
+  const tasks = [...tasksOf(job)].map(([taskId, agentId]) => ({ taskId, agentId, host: hostOf(taskId) }));
   recoverJob(to, entryFor(job, to.principal, credential));
   const moved = to.jobs.get(name)!;
   moved.restarts = job.restarts ?? 0;

@@ -11,7 +11,6 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import type { ControllerEvent } from '../core/events.js';
 import type { ControllerState, Job } from '../core/state.js';
 import { inheritedTasks } from '../core/takeover.js';
-import type { FoundJob } from './found-job.js';
 import { InheritedTasks } from './inherited-tasks.js';
 
 export type Controller = Runner<ControllerState, ControllerEvent>;
@@ -24,7 +23,7 @@ interface LinkOptions {
 
 interface Owners {
   controllerOf(principal: string | null): Controller;
-  findByTask(taskId: TaskId): FoundJob | undefined;
+  ownerOf(taskId: TaskId): ControllerState | undefined;
 }
 
 export class ControllerLinks {
@@ -48,7 +47,7 @@ export class ControllerLinks {
   private relay(receiver: Controller, message: SchedulerEvent): boolean {
     if (message.type !== 'UPDATE' || !this.inherited.has(message.status.taskId)) return false;
     const { taskId } = message.status;
-    const owner = this.owners.findByTask(taskId)?.state;
+    const owner = this.owners.ownerOf(taskId);
     if (owner === undefined) {
       receiver.state.handedOver.delete(taskId);
       return false;
@@ -100,7 +99,7 @@ export class ControllerLinks {
     this.inherited.prune(controllers, (taskId, { storedFramework }) => {
       const framework = storedFramework === null ? undefined : this.options.state.frameworks.get(storedFramework);
       const isHosted = framework !== undefined && frameworkOfTask(framework, taskId).tasks.has(taskId);
-      return isHosted || this.owners.findByTask(taskId) !== undefined;
+      return isHosted || this.owners.ownerOf(taskId) !== undefined;
     });
   }
 }

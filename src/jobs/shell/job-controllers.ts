@@ -213,6 +213,14 @@ class Controllers implements JobControllers {
     return undefined;
   }
 
+  /** The controller that needs the statuses of a task: it is an instance, or may become one again. */
+  ownerOf(taskId: TaskId): ControllerState | undefined {
+    for (const { state } of this.controllers.values()) {
+      if (state.byTask.has(taskId) || state.silentTasks.has(taskId)) return state;
+    }
+    return undefined;
+  }
+
   frameworkOf(principal: string | null): string | undefined {
     return this.stateOf(principal)?.driver.frameworkId ?? undefined;
   }
