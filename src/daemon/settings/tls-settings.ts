@@ -68,8 +68,8 @@ export function tlsFilesOf(config: TlsConfiguration, environment: Environment): 
 }
 
 /**
- * The files of a client. In Mesos, its variables verify no server by default, so a password would go to whoever
- * intercepts the connection. Here a client verifies, unless they say not to.
+ * The TLS files of a client. It verifies the server's certificate unless a LIBPROCESS_SSL_VERIFY_* variable turns that
+ * off. Mesos does not verify by default, which exposes passwords to a man-in-the-middle attack.
  */
 export function tlsFilesOfClient(config: TlsConfiguration, environment: Environment): TlsFiles | null {
   const stated = environment['LIBPROCESS_SSL_VERIFY_SERVER_CERT'] || environment['LIBPROCESS_SSL_VERIFY_CERT'];

@@ -44,7 +44,7 @@ export function connectWriteThrough(tcp: Socket, options: ConnectionOptions): TL
 
   let isWriting = false;
   const complete = (): void => {
-    // A large write goes on with its next records when these are complete.
+    // Completing a write may start the next TLS records of a large payload, so loop until none is pending.
     while (isWriting && tcp.writableLength === 0 && !tcp.destroyed) {
       isWriting = false;
       adapter.finishWrite!(adapter._handle, 0);

@@ -5,7 +5,7 @@
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
 
-/** A peer that reads nothing for this time is paused. The thread then goes on, and Node queues its writes. */
+/** The timeout of a blocking write while the peer reads nothing. After it, Node buffers the data asynchronously. */
 const STALLED_MS = 10_000;
 const RETRY_MS = 1;
 
