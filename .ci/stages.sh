@@ -141,6 +141,13 @@ need_java() {
   need_program mvn maven
 }
 
+# The last versions of Spark and Flink for Mesos fail on later versions of Java, and so does Nextflow 24.10.
+use_java_17() {
+  need openjdk-17-jdk-headless
+  JAVA_HOME="/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)"
+  export JAVA_HOME PATH="$JAVA_HOME/bin:$PATH"
+}
+
 # mete's Java drivers; then PyMesos, mesos-go, Spark and others, from their registries.
 stage_mesos_clients() {
   need_java
@@ -149,10 +156,7 @@ stage_mesos_clients() {
 
   npm run --silent build:java
 
-  # The last versions of Spark and Flink for Mesos fail on later versions of Java.
-  need openjdk-17-jdk-headless
-  JAVA_HOME="/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)"
-  export JAVA_HOME PATH="$JAVA_HOME/bin:$PATH"
+  use_java_17
   npm run --silent test:clients -- --of mesos
 }
 
@@ -176,6 +180,7 @@ stage_long() {
 stage_slurm_clients() {
   need_java
   need python3-venv openmpi-bin libopenmpi-dev mpich libmpich-dev python3-mpi4py python3-torch
+  use_java_17
   npm run --silent test:clients -- --of slurm
 }
 

@@ -86,8 +86,9 @@ async function installWithMicromamba(prefix: string): Promise<void> {
 
 async function openPlace({ ground }: Context, network: Network, programs: string): Promise<Workplace> {
   const cluster = await startForSlurm(ground, ['--ip', network.address], []);
+  const [token] = /METE1\.\S+/.exec(await ground.succeed(['invite', '--agent', '--master', cluster.master]))!;
   for (const { address, through } of NODES.map((name) => network.host(name))) {
-    await cluster.addAgent(['--ip', address, '--hostname', address], { through });
+    await cluster.addAgent(['--ip', address, '--hostname', address, '--token', token], { through });
   }
   await waitFor('agents to register', async () => (await cluster.state()).activated_slaves === NODES.length);
 
