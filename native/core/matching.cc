@@ -273,7 +273,10 @@ bool Matching::placesInList(Search& search, const TaskRequest& request, bool isS
   return false;
 }
 
-/** Books a step of the request (null: of all that the client takes) on the agent, if one fits. */
+/**
+ * Books tasks of the request on the agent in the dry run, and returns whether any fit. The request is null for a
+ * gang and for a client without stated demand, which take what a visit of the agent would give them.
+ */
 bool Matching::stepsOn(Search& search, const TaskRequest* request, int agent) {
   if (request != nullptr && !tables_.agents.hasRoomFor(agent, *request)) return false;
   if (!reach_.has(agent) || !visit_.isWanted(agent)) return false;

@@ -336,7 +336,10 @@ export class Matching {
     return this.reach.isEverywhere || this.reach.agents.size > 0;
   }
 
-  /** Books a step of the request (null: of all that the client takes) on the agent, if one fits. */
+  /**
+   * Books tasks of the request on the agent in the dry run, and returns whether any fit. The request is null for a
+   * gang and for a client without stated demand, which take what a visit of the agent would give them.
+   */
   private stepsOn(search: Search, request: EngineRequest | null, agent: number): boolean {
     const { agents, ready } = this.tables;
     const { client, last } = search;

@@ -219,7 +219,8 @@ export class JobSession {
     }
 
     const principal = ownerOf(found);
-    // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
+    // A job whose owner's credential was revoked may run again once the owner calls with a valid one, which the job then
+    // stores. So only calls that start work pass the credential on: stopping or deleting must not lift a revocation.
     const isSigned = principal === this.client.principal && started !== null;
     if (this.needsTakeover(call)) {
       const hint = 'take it over with mete apply, or with --take-over of mete restart or rollback';
