@@ -1,5 +1,5 @@
 /** The user of this process, as the default user of its frameworks and jobs. */
-import { userInfo } from 'node:os';
+import { homedir, userInfo } from 'node:os';
 import { orElse } from './or-else.js';
 
 /** The login name of a uid of `--task-users`. */
@@ -14,6 +14,11 @@ export function isTaskLogin(name: string): boolean {
 /** The name of the account; null if the uid has none, as in many containers. */
 export function accountName(): string | null {
   return orElse(() => userInfo().username, null);
+}
+
+/** The home directory. A uid without an account and without HOME has `/`, as in Docker. */
+export function homeFolder(): string {
+  return orElse(homedir, '/');
 }
 
 /** The user of the work of a process whose uid has no account. */

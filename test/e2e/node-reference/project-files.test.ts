@@ -128,6 +128,12 @@ const NEEDS: Record<string, readonly [body: string, path: string]> = {
     return (await once(fork(new URL('./looks.cjs', import.meta.url), { env: {} }), 'message'))[0];`,
     'data/a.csv',
   ],
+  program: [
+    `const { execSync } = await import('node:child_process');
+    if (!fs.existsSync('data/deep')) execSync('mkdir -p data/deep; echo 7 > data/deep/b.csv');
+    return String(execSync('cat data/deep/* | wc -c')).trim();`,
+    'data/deep',
+  ],
   credentials: ["return caught(() => read('.env.local'));", '.env.local'],
 };
 
@@ -267,6 +273,29 @@ test('an append by an absolute path continues the sent file, and never an outdat
   );
   assert.equal(absent, 'new!');
   assert.match(old, /notes\/old, of which its agent has another version/);
+});
+
+test('a write into a folder that only the caller has names the fixes', { skip }, async () => {
+  const file = writeWork(
+    'beside-write',
+    "const out = join(here, '../out'); if (!fs.existsSync(out)) fs.mkdirSync(out); fs.writeFileSync(out + '/new', '');",
+  );
+  assert.match(await program(file, 'return call();'), /\/out, a folder that its agent lacks.*\.meteignore/);
+});
+
+test('a repeated call does not take the empty stand-in of a folder for that folder', { skip }, async () => {
+  const file = writeWork('program-twice', NEEDS['program']![0]);
+  for (const message of await program(file, 'return [await call(), await call()];')) {
+    assert.match(message, /data\/deep, which was not sent/);
+  }
+});
+
+test('a caller without a home directory runs functions', { skip }, async () => {
+  const body = `const os = (await import('node:os')).default;
+    os.homedir = () => { throw new Error('uv_os_homedir returned ENOENT'); };
+    (await import('node:module')).syncBuiltinESMExports();
+    return call();`;
+  assert.equal(await program(writeWork('homeless', "return fs.existsSync('data');"), body), true);
 });
 
 test('a call does without what is ignored, and lists none of the files of mete', { skip }, async () => {

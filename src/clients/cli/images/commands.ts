@@ -1,7 +1,7 @@
 /** `mete image pull|list|inspect|remove|prune`: works on the image store of this machine, with or without its agent. */
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { homeFolder } from '../../../base/own-user.js';
 import type { Command } from 'commander';
 import { AGENT_SETTINGS } from '../../../daemon/settings/agent-settings.js';
 import { IMAGE_STORE_SETTINGS } from '../../../daemon/settings/image-settings.js';
@@ -29,7 +29,7 @@ const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
 /** The credentials that `docker login` stored, if no others are given. */
 function withDockerLogin(config: Config<typeof SETTINGS>, { environment }: CommandContext): Config<typeof SETTINGS> {
-  const path = join(environment['DOCKER_CONFIG'] ?? join(homedir(), '.docker'), 'config.json');
+  const path = join(environment['DOCKER_CONFIG'] ?? join(homeFolder(), '.docker'), 'config.json');
   if (config.dockerConfig !== undefined || !existsSync(path)) return config;
   return { ...config, dockerConfig: readTextFile(path, 'DOCKER_CONFIG') };
 }

@@ -1,8 +1,9 @@
 /** The caller's side of project-files.ts: which folders are its project, and what it tells agents about them. */
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
+import { homeFolder } from '../../../base/own-user.js';
 import { pinOptions } from '../../../platform/tls/pinned.js';
 import { readJson } from '../../../platform/http/body.js';
 import { respondJson } from '../../../platform/http/responses.js';
@@ -19,6 +20,7 @@ import {
   identityOf,
   type Project,
   type Question,
+  SETTINGS,
 } from '../worker/project-wire.js';
 import type { SentPackages } from '../worker/sent-code.js';
 
@@ -31,13 +33,11 @@ export interface ProjectView {
 const PROJECT_PATH = '/project';
 const MAX_QUESTION_BYTES = 64 * 1024;
 
-/** Libraries look for these by themselves, also where the result does not depend on them. */
-const SETTINGS = /^(?:\.|package\.json$)/;
 const MAX_SETTINGS_BYTES = 64 * 1024;
 
 /** The outermost folder with `.git` or a manifest, else the folder itself. Those that all projects share do not count. */
 function projectAround(folder: string): string {
-  const isShared = (one: string): boolean => [homedir(), tmpdir()].some((common) => pathBelow(one, common) !== null);
+  const isShared = (one: string): boolean => [homeFolder(), tmpdir()].some((common) => pathBelow(one, common) !== null);
   const isRoot = (one: string): boolean => ['.git', 'package.json'].some((name) => existsSync(join(one, name)));
   return pathsDownTo(folder).find((one) => !isShared(one) && isRoot(one)) ?? folder;
 }
@@ -76,8 +76,8 @@ export class LiveProject implements ProjectView {
     if (root === undefined && (!isBeyond || basename(path) === 'package.json')) return null;
 
     // What a home directory hides belongs to its machine, apart from the files of a project that is that directory.
-    const inHome = `${pathBelow(homedir(), path) ?? ''}${isFolder || root === undefined ? '/' : ''}`;
-    const isOfMachine = (root ?? homedir()) === homedir() && /^\.[^/]+\//.test(inHome);
+    const inHome = `${pathBelow(homeFolder(), path) ?? ''}${isFolder || root === undefined ? '/' : ''}`;
+    const isOfMachine = (root ?? homeFolder()) === homeFolder() && /^\.[^/]+\//.test(inHome);
     const rules = isOfMachine ? null : rulesBehindLink(path, isFolder, process.cwd(), [root ?? near]);
     if (rules === null) return null;
 

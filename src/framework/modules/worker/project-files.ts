@@ -6,6 +6,8 @@
  * - For a test or a listing, the caller's answer takes the place of the agent's.
  * - A read gets the agent's file only if that is the same. Else it gets a small file with settings, or is a fault.
  * - A write that builds on a file, such as an append, counts as a read, too.
+ * - Code that was told that a path exists skips its making. If the agent lacks the path, it is therefore a fault to start
+ *   a program, which mete cannot watch, or to write into that folder.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import fs, { type Stats } from 'node:fs';
@@ -17,7 +19,15 @@ import { LOG_FILE } from '../../../containers/sandbox/log-folder.js';
 import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
 import { isBelow } from './link-trees.js';
 import { type Place, ProjectPlaces, statOf } from './project-places.js';
-import { type Answer, digestOf, type EntryKind, type FileFacts, type FileUse, type Question } from './project-wire.js';
+import {
+  type Answer,
+  digestOf,
+  type EntryKind,
+  type FileFacts,
+  type FileUse,
+  type Question,
+  SETTINGS,
+} from './project-wire.js';
 import { RemovedPaths } from './removed-paths.js';
 import type { ThreadSettings } from './sent-code.js';
 
@@ -68,6 +78,15 @@ function createWhole(path: string, write: (partial: string) => void): void {
   }
 }
 
+/** Creates an empty folder in place of the caller's. Its time shows all threads that no call has written in it. */
+function createStandIn(path: string): void {
+  if (fs.mkdirSync(path, { recursive: true }) !== undefined) fs.utimesSync(path, 0, 0);
+}
+
+function isStandIn(own: Stats): boolean {
+  return own.isDirectory() && own.mtimeMs === 0;
+}
+
 function isFolder({ mode }: FileFacts): boolean {
   return (mode & fs.constants.S_IFMT) === fs.constants.S_IFDIR;
 }
@@ -80,6 +99,8 @@ export class ProjectFiles {
   private answeredMs = 0;
   /** Whether a file of the agent equals the caller's, by its path and the times of both. */
   private readonly verdicts = new Map<string, boolean>();
+  /** The caller's paths that tests of the running call have found, although the agent lacks them or their contents. */
+  readonly claimed = new Set<string>();
 
   /** `keepsAnswers`: the owner calls `forget` before each call that the caller may have made after an edit. */
   constructor(
@@ -134,6 +155,17 @@ export class ProjectFiles {
 
     this.removed.addTombstone(place.here);
     return own === undefined ? this.removed.createStandIn(kind) : place.here;
+  }
+
+  /** Call it before another program starts. */
+  checkProgram(): void {
+    const path = this.claimed.values().find((one) => !SETTINGS.test(basename(one)));
+    if (path !== undefined) this.refuse(path, 'which was not sent: it has tested for that, and then started a program');
+  }
+
+  /** Call it before a file is written. An absolute path is the same for the caller and the agent. */
+  checkFolder(folder: string): void {
+    if (this.claimed.has(folder) && !fs.existsSync(folder)) this.refuse(folder, 'a folder that its agent lacks');
   }
 
   /** Without a question: the sent copy of a file, if the agent's must not be used; else the path. */
@@ -228,15 +260,16 @@ export class ProjectFiles {
   private knownVersionOf({ here, isPrivate, original }: Place): string | null {
     if (!isPrivate && this.places.isShared(here)) return here;
 
+    const sent = this.places.sentCopyOf(original);
+    if (sent === here) return here;
+
     const own = statOf(here);
     const isOfCalls = isPrivate
-      ? own !== undefined
+      ? own !== undefined && !isStandIn(own)
       : own?.isFile() === true && isWrittenSince(this.settings.startedMs, own);
     if (isOfCalls || this.removed.has(here)) return here;
 
-    const sent = this.places.sentCopyOf(original);
-    if (sent !== null && (sent === here || fs.existsSync(sent))) return sent;
-    return this.places.ownFileOf(original);
+    return sent !== null && fs.existsSync(sent) ? sent : this.places.ownFileOf(original);
   }
 
   private versionBy(answer: Answer, { here, isPrivate }: Place, own: Stats | undefined, use: FileUse): Found {
@@ -248,12 +281,18 @@ export class ProjectFiles {
     if (isFolder(found)) {
       // Calls may go on to write in it.
       const isInside = isBelow(this.settings.workingDirectory, here);
-      if (isInside) orElse(() => fs.mkdirSync(here, { recursive: true }), undefined);
-      return use === 'test' && !fs.existsSync(here) ? found : here;
+      if (isInside && own === undefined) orElse(() => createStandIn(here), undefined);
+
+      const folder = statOf(here);
+      if (use === 'test' && (folder === undefined || isStandIn(folder))) this.claimed.add(path);
+      return use === 'test' && folder === undefined ? found : here;
     }
 
     if (own?.isFile() === true && ((isStored && isNew) || this.isSame(here, own, path, found))) return here;
-    if (use === 'test') return found;
+    if (use === 'test') {
+      this.claimed.add(path);
+      return found;
+    }
     if (found.content !== undefined) return this.store(path, found.content);
 
     // A resolver must not fail for a manifest that no one has sent.

@@ -63,6 +63,7 @@ class ProjectGuard implements Caller {
   takeFault(): string | null {
     const { fault, settings } = this;
     this.fault = null;
+    if (this.files.claimed.size > 0) this.files.claimed.clear();
     if (fault !== null || !this.hasOthers || !existsSync(settings.faultsFile)) return fault;
 
     return withRealPaths(() => {
@@ -93,6 +94,6 @@ export function forgetAnswers(): void {
 /** The error for a fault of a module, or of the call with this name. */
 export function faultError(reason: string, call?: string): MeteError {
   const option = call === undefined ? '--file before the module' : 'the option "files"';
-  const hint = `send it with ${option}, or name it in .meteignore to do without it`;
+  const hint = `send it with ${option}, or name it in .meteignore to do without it or use the agent's`;
   return new MeteError('FILE_NOT_SENT', { field: call === undefined ? 'piece' : 'call', value: call, reason, hint });
 }

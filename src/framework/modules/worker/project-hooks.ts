@@ -1,7 +1,8 @@
-/** Applies the decisions of project-files.ts to the functions of `node:fs`, and to `node:sqlite`. */
+/** Applies the decisions of project-files.ts to the functions of `node:fs`, `node:sqlite` and `node:child_process`. */
+import programs from 'node:child_process';
 import fs, { type Dir, type Dirent, type RmOptions, type Stats } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { unescape } from 'node:querystring';
 import type { DatabaseSyncOptions } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
@@ -18,16 +19,17 @@ interface ListOptions {
   readonly recursive?: boolean;
 }
 
-/** `write` replaces a file. The result of `update` depends on what the file was. */
-type Use = 'read' | 'write' | 'update' | 'remove';
+/** `write` replaces a file. The result of `update` depends on what the file was. `mkdir` may make the parents, too. */
+type Use = 'read' | 'write' | 'update' | 'remove' | 'mkdir';
 
 /** By the name of a function, the uses of its arguments. */
 const USES: Readonly<Record<string, readonly (Use | null)[]>> = {
   copyFile: ['read', 'write'],
   link: ['update', 'write'],
+  mkdir: ['mkdir'],
+  mkdtemp: ['write'],
   symlink: [null, 'write'],
   ...Object.fromEntries(['openAsBlob', 'readFile', 'readlink'].map((name) => [name, ['read']])),
-  ...Object.fromEntries(['mkdir', 'mkdtemp'].map((name) => [name, ['write']])),
   ...Object.fromEntries(['chmod', 'truncate', 'utimes'].map((name) => [name, ['update']])),
 };
 
@@ -91,6 +93,8 @@ class ProjectHooks {
 
     const whole = resolve(path);
     const { files } = this;
+    if (use === 'write' || use === 'update') files.checkFolder(dirname(whole));
+
     const found =
       use === 'read'
         ? files.find(whole, use)
@@ -242,6 +246,13 @@ export function hookProject(files: ProjectFiles, standIn: string, applies: () =>
     hooks.openDatabase(given, isReadOnly);
   };
   changeArguments(loadSqlite() ?? {}, 'DatabaseSync', ofUser(openDatabase));
+
+  // All asynchronous starts end in one method. A fork, which has `execPath`, gets these hooks itself.
+  const start = ofUser(([given]) =>
+    Object.hasOwn(Object(given) as object, 'execPath') ? undefined : files.checkProgram(),
+  );
+  changeArguments(programs.ChildProcess.prototype, 'spawn', start);
+  for (const name of ['spawnSync', 'execSync', 'execFileSync']) changeArguments(programs, name, start);
 
   const loadEnvFile: Change = (given) => hooks.lead(Object.assign(given, [given[0] ?? '.env']), 0, 'read');
   changeArguments(process, 'loadEnvFile', ofUser(loadEnvFile));

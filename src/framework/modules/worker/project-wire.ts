@@ -60,6 +60,9 @@ export interface Answer {
   readonly isStored: boolean;
 }
 
+/** Libraries look for these by themselves, also where the result does not depend on them. */
+export const SETTINGS = /^(?:\.|package\.json$)/;
+
 /** The types of NFS, CIFS, SMB2, Lustre, GPFS, CephFS and BeeGFS, whose inodes are the same on all machines. */
 const NETWORK_FILE_SYSTEMS = [0x6969, 0xff534d42, 0xfe534d42, 0x0bd00bd0, 0x47504653, 0x00c36400, 0x19830326];
 const CHUNK_BYTES = 64 * 1024;

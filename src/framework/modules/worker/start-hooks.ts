@@ -1,7 +1,6 @@
 /** The threads and programs that code starts: they run sent copies, and threads and forks get the hooks, too. */
-import type * as Programs from 'node:child_process';
+import programs from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { basename, relative, resolve } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { changeArguments, pathIn } from './change-arguments.js';
@@ -146,7 +145,7 @@ function hookThreads(starts: Starts): void {
   });
 }
 
-function hookPrograms(starts: Starts, programs: typeof Programs): void {
+function hookPrograms(starts: Starts): void {
   // All asynchronous starts end in this method.
   changeArguments(programs.ChildProcess.prototype, 'spawn', ([given]) => {
     const options = given as SpawnOptions;
@@ -175,8 +174,5 @@ export function hookStarts(demand: OnDemand, copies: SentCopies): void {
   const starts = new Starts(demand, copies, preload);
   process.execArgv.push(...starts.flags.filter((flag) => !process.execArgv.includes(flag)));
   hookThreads(starts);
-
-  // Loading this module takes milliseconds.
-  if (demand.index.ownFiles.length === 0) return;
-  hookPrograms(starts, createRequire(preload)('node:child_process') as typeof Programs);
+  if (demand.index.ownFiles.length > 0) hookPrograms(starts);
 }
