@@ -202,3 +202,14 @@ test('each reason is an obstacle: without all that are named the agent is offere
     [],
   );
 });
+
+test('a filter that a late run still sees is the reason', () => {
+  const allocator = new HierarchicalAllocator();
+  allocator.addAgent({ id: 'a', total: parseResources('cpus:4;mem:4096') });
+  allocator.addFramework({ id: 'f', roles: ['r'] });
+  allocator.recoverOffers(allocator.run(0).offers, { refuseSeconds: 5 });
+  const reasonAt = (atMs) => [...allocator.explainWaiting('f', atMs)].flat()[0].reason;
+
+  assert.deepEqual([reasonAt(60_000), allocator.run(60_000).offers.length], ['refused', 0]);
+  assert.deepEqual([reasonAt(61_000), allocator.run(61_000).offers.length], ['next', 1]);
+});

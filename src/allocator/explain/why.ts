@@ -91,7 +91,8 @@ export function* explainWaiting(
     const clients = roles.flatMap((role) => framework.clients.get(role) ?? []);
     if (clients.length === 0 || state.frameworks.get(framework.id) !== framework) return;
     const agents = all.slice(from, from + AGENTS_PER_STEP).filter((agent) => state.agents.get(agent.id) === agent);
-    yield verdictsOf(state, { clients, agents, atMs, load, requestId });
+    // A batch that is late still sees the filters of the time at which it was due.
+    yield verdictsOf(state, { clients, agents, atMs: Math.min(atMs, state.nextBatchMs), load, requestId });
   }
 }
 
