@@ -74,6 +74,9 @@ export const COMMON_OPTIONS = {
   ciphers: `TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:${CIPHERS_OF_1_2}`,
 } as const;
 
+/** The names of revocation lists in a directory. Skipping one for its format would admit revoked certificates. */
+const REVOCATIONS = /(?:crl[^/]*|\.r\d+)$/i;
+
 const CHECK_MS = 1000;
 const DAY_MS = 24 * 3600 * 1000;
 /** Executors get the authorities as text, since their user may not have access to the file. */
@@ -101,7 +104,9 @@ function readWholePem(file: string, isListed: boolean): string {
 function readAuthorities(path: string | undefined): Pick<TlsMaterial, 'ca' | 'crl'> {
   if (path === undefined) return { ca: [], crl: [] };
   const files = filesIn(path).filter((file) => !file.endsWith('.key'));
-  const texts = isText(path) ? [path] : files.map((file) => readWholePem(file, file !== path));
+  const texts = isText(path)
+    ? [path]
+    : files.map((file) => readWholePem(file, file !== path && !REVOCATIONS.test(file)));
   const ca = texts.flatMap((text) => blocksOf(text, 'CERTIFICATE'));
   if (ca.length === 0) {
     throw invalid('--tls-ca', path, 'it contains no certificate', 'use the ca.crt of the cluster');

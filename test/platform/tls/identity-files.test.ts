@@ -105,4 +105,11 @@ test('[B95] files are read in all encodings, those in DER are named with the com
   assert.throws(() => new Tls({ cert, key: der(key) }), /--tls-key .*in DER.*openssl pkey -inform DER/);
   assert.throws(() => new Tls({ ca: der(ca) }), /--tls-ca .*in DER/);
   assert.equal(new Tls({ ca: authority.directory }).material.ca.length > 0, true, 'other files in a directory');
+
+  writeFileSync(join(authority.directory, 'crl.pem'), '-----BEGIN X509 CRL-----', 'utf16le');
+  assert.throws(
+    () => new Tls({ ca: authority.directory }),
+    /crl\.pem.*not UTF-8/,
+    'a revocation list is never skipped',
+  );
 });
