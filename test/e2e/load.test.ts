@@ -113,6 +113,24 @@ test("a test that gets no offers gives the master's reason, and blames neither t
   assert.doesNotMatch(stdout + stderr, /cluster's size|lower --rate/);
 });
 
+test('a master does not start with a whitelist that it cannot decode', async () => {
+  const hosts = join(ground.directory, 'wide-hosts');
+  writeFileSync(hosts, 'first.example', 'utf16le');
+  const { code, stderr } = await ground.run(['master', '--port', '0', '--registry', 'memory', '--whitelist', hosts]);
+
+  assert.equal(code, 64);
+  assert.match(stderr, /--whitelist .*not UTF-8/);
+});
+
+test('a test with TLS and a password is an operator of the master that it starts', async () => {
+  const file = join(ground.directory, 'password');
+  writeFileSync(file, 'ops s3cret', { mode: 0o600 });
+  const flags = ['--tls', '--master-flag', `credentials=${file}`, '--credential', file];
+  const { counts } = await resultOf(ground, 'password', ['steady', ...SMALL, ...flags]);
+
+  assert.equal(counts.ended, 300);
+});
+
 test('tasks that fit no agent are refused before the test', async () => {
   for (const scenario of ['steady', 'jobs']) {
     const { code, stderr } = await ground.run(['load', scenario, ...TINY, '--task-cpus', '2']);

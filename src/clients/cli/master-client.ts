@@ -184,7 +184,8 @@ function accessDenied(
   const isAnonymous = credential === null && tls?.material.identity == null;
   const needsPrincipal =
     isAnonymous && (given === '' || facts.kind === 'ACL_DENIED' || facts.kind === 'PRINCIPAL_REQUIRED');
-  const hint = needsPrincipal ? signIn : 'change the request, or ask the operator of the cluster';
+  const ask = 'change the request, or ask the operator of the cluster';
+  const hint = needsPrincipal ? signIn : given === '' ? `${ask} to add you to --operators or to its ACLs` : ask;
   return new MeteError('FORBIDDEN', { field: 'master', value: address, reason, hint, facts });
 }
 

@@ -10,6 +10,7 @@ import { invalid, MeteError } from '../../../base/errors.js';
 import { LOAD_SETTINGS, type TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { openElection } from '../../../platform/ha/open-election.js';
 import { removePath } from '../../../platform/ha/remove-path.js';
+import type { PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { Failover } from '../../../sim/load/restart.js';
 import { findScenario, jobCaseOf, masterSettingsOf, type Setup } from '../../../sim/load/scenarios.js';
 import { masterHostPort } from '../../../protocol/stored/master-znode.js';
@@ -43,13 +44,20 @@ export interface LoadedMaster extends Partial<RunningMaster> {
   readonly check: () => void;
 }
 
-/** `userSecret`: the users of jobs must authenticate with it. Throws MeteError. */
+/** Whom the test acts as. A master that the test starts has all of them as operators. */
+interface Identities {
+  readonly tls: TlsFiles | null;
+  readonly credential: PrincipalSecret | null;
+  /** The users of jobs must authenticate with it. */
+  readonly userSecret: string | null;
+}
+
+/** Throws MeteError. */
 export async function openMaster(
   setup: Setup,
   config: TestConfiguration,
   processes: TestProcesses,
-  tls: TlsFiles | null,
-  userSecret: string | null,
+  { tls, credential, userSecret }: Identities,
 ): Promise<LoadedMaster> {
   const { master, zk } = config;
   const { masterFlag = [], restartAtMs } = setup.parameters;
@@ -61,7 +69,12 @@ export async function openMaster(
       throw invalid('--master-flag', journal, reason, hint);
     }
     const users = userSecret === null ? [] : userFlags(setup, userSecret, processes);
-    const principals = [...(tls === null ? [] : [LOAD_PRINCIPAL]), ...(userSecret === null ? [] : usersOf(setup))];
+    const principals = [
+      ...(tls === null ? [] : [LOAD_PRINCIPAL]),
+      ...(credential === null ? [] : [credential.principal]),
+      ...(userSecret === null ? [] : usersOf(setup)),
+      ...masterFlag.flatMap((text) => /^operators=(.+)/.exec(text)?.[1] ?? []),
+    ];
     const operators = principals.length === 0 ? [] : [`--operators=${principals.join()}`];
     const flags = [...flagsOf(setup, config, tls), ...users, ...operators];
     if (zk === undefined) return openAlone(setup, flags, processes);

@@ -99,7 +99,7 @@ export async function runOneTest<T>(
   try {
     const { workDir } = processes;
     const tls = config.tls ? certificatesIn(workDir, config.tlsCurves) : tlsFilesIn(config, context.environment);
-    const master = await openMaster(setup, config, processes, tls, userSecret);
+    const master = await openMaster(setup, config, processes, { tls, credential, userSecret });
     // On an existing master, names need a random suffix, because another test may run at the same time.
     const nameSuffix = master.isOwn ? '' : `-${randomBytes(4).toString('hex')}`;
     const access = { credential, userSecret, tls, nameSuffix };
