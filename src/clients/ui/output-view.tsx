@@ -102,7 +102,7 @@ function emptyText({ data, error }: Polled<MergedOutput>, noTasks: string): stri
   const has = (...states: OutputState[]): boolean => outputs.some(({ state }) => states.includes(state));
   if (lines.length > 0) return 'No line matches.';
   if (outputs.length === 0) return noTasks;
-  if (has('loading')) return 'Loading…';
+  if (has('loading') || outputs.some(({ hasNewLines }) => hasNewLines)) return 'Loading…';
   if (has('removed', 'no agent', 'failed')) return 'Not available.';
   if (outputs.some(({ files }) => files.some(({ isRotated }) => isRotated))) return 'No recent output.';
   return outputs.every(({ isDone }) => isDone) ? 'No output.' : 'No output yet.';

@@ -100,6 +100,11 @@ export class TaskOutput {
       .finally(() => (this.reading = null)));
   }
 
+  /** A read may end between two polls. Its lines then wait here, although the state says that it is over. */
+  get hasNewLines(): boolean {
+    return this.lines.length > 0;
+  }
+
   takeLines(): OutputLine[] {
     return this.lines.splice(0);
   }

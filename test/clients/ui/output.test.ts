@@ -163,6 +163,22 @@ describe('output in the web UI', { skip: NO_BROWSER }, () => {
     await output(page).getByText('Not available.').waitFor();
   });
 
+  test('output that arrives between two polls is loading, not absent', async (t) => {
+    await run('late', 'echo hello');
+    const page = await open(t, 'jobs/late');
+    await page.route('**/files/**', async (route) => {
+      await new Promise((resolve) => setTimeout(resolve, 1200));
+      await route.continue();
+    });
+    await page.evaluate(`new MutationObserver(() => {
+      window.wasEmpty ||= document.body.textContent.includes('No output.');
+    }).observe(document.body, { subtree: true, childList: true, characterData: true });
+    location.hash = '#/jobs/late/logs';`);
+
+    await output(page).getByText('hello').waitFor();
+    assert.equal(await page.evaluate('window.wasEmpty'), false);
+  });
+
   test('a file of a slow agent is loading, not empty; downloads keep names; a folder may be called runs', async (t) => {
     const { instances } = await run('files', 'mkdir -p runs/7; echo CV > runs/7/résumé.txt; touch empty');
     const page = await open(t, 'jobs/files');
