@@ -15,12 +15,12 @@ test('when memory is short, the task that exceeds its stated amount ends', { ski
   const ground = await openGround();
   const rules = { enforcesCpus: false, limitsSwap: true };
   const cgroups = openCgroups({ controllers: ['memory'], directory: `mete-test-${process.pid}`, ...rules });
-  const machine = cgroups.create('machine', { cpus: 1, memoryBytes: 1400 * MIB });
+  const machine = cgroups.create('machine', { cpus: 1, memoryBytes: 1850 * MIB });
   t.after(async () => {
     await ground.close().finally(() => machine.close());
     cgroups.release();
   });
-  const cluster = await startCluster(ground, PORTABLE, { agents: 0, resources: 'cpus:8;mem:1400' });
+  const cluster = await startCluster(ground, PORTABLE, { agents: 0, resources: 'cpus:8;mem:1850' });
   const agent = await cluster.addAgent([], {
     through: ['sh', '-c', 'echo $$ > "$0" && exec "$@"', machine.entrances[0]!],
   });
@@ -36,10 +36,12 @@ test('when memory is short, the task that exceeds its stated amount ends', { ski
     );
     return running;
   };
-  // The kernel would kill the first. The second exceeds only a default, and the third exceeds its amount by little.
+  // The kernel would kill the first. The next two exceed only a default, and the last exceeds its amount by little.
   const neighbours = [
     await hold(['--name', 'honest', '--mem', '500'], 400),
     await hold(['--name', 'database', '--retries', '0'], 380),
+    // 0.7.0 wrote the default amount into its jobs, as this flag does.
+    await hold(['--name', 'former', '--retries', '0', '--mem', '128'], 380),
     await hold(['--name', 'modest', '--mem', '32'], 70),
   ];
 

@@ -17,7 +17,7 @@ import { MAX_OOM_SCORE, setOomScore } from '../../containers/processes/oom-score
 import type { ProcessEntry } from '../../containers/processes/proc.js';
 import { PAGE_BYTES } from '../../containers/processes/usage.js';
 import { readOrEmpty } from '../../platform/system/files.js';
-import { DEFAULT_MEM_LABEL } from '../../protocol/messages/default-mem-label.js';
+import { DEFAULT_MEM_LABEL, DEFAULT_MEM_MB } from '../../protocol/messages/default-mem-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import type { AgentEvent } from '../core/events.js';
@@ -63,8 +63,10 @@ function realSystem(): MemorySystem {
   return { free: () => readFreeMemory(groups), ownBytes, oomKills, setOomScore };
 }
 
+/** The default amount is never a stated one, since 0.7.0, Marathon and Chronos fill it in without a label. */
 function statesMemory({ resources = [], labels = [] }: TaskInfo): boolean {
-  return resources.some(({ name }) => name === 'mem') && !labels.some(({ key }) => key === DEFAULT_MEM_LABEL.key);
+  const mem = resources.reduce((sum, { name, scalar = 0 }) => sum + (name === 'mem' ? scalar : 0), 0);
+  return mem > 0 && mem !== DEFAULT_MEM_MB && !labels.some(({ key }) => key === DEFAULT_MEM_LABEL.key);
 }
 
 /** Infinity if a task has stated none. The executor of modules and calls limits its tasks itself. */

@@ -7,6 +7,7 @@ import { parseDuration } from '../../../base/duration.js';
 import { RecentMap } from '../../../base/recent-map.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { NetworkInfos } from '../../../protocol/messages/container.js';
+import { DEFAULT_MEM_MB } from '../../../protocol/messages/default-mem-label.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { ranges } from '../../../resources/lot.js';
@@ -42,7 +43,7 @@ export interface Share {
   readonly ports: readonly number[];
 }
 
-export const DEFAULT_RESOURCES = { cpus: 1, mem: 128 } as const;
+export const DEFAULT_RESOURCES = { cpus: 1, mem: DEFAULT_MEM_MB } as const;
 
 /** REQUIRES: the text is a duration. */
 export function msOf(duration: string): number {
