@@ -63,6 +63,59 @@ describe('a cluster with images', { skip: SKIP || lacks('umoci') }, () => {
     const { code, stdout, stderr } = await ground.run(run());
     assert.deepEqual([code, stdout], [0, 'two\n']);
     assert.match(stderr, /using the cached image .*app, which may be outdated/);
+
+    registry.intercept = (_request, response) => Boolean(response.writeHead(404).end());
+    const withFile = await ground.run(run('--file', join(layer, 'version')));
+    assert.deepEqual([withFile.code, withFile.stdout], [0, 'two\n']);
+    assert.match(withFile.stderr, /using the cached image .*does not have latest/);
+  });
+
+  test('a rollback runs the build that the version ran, although latest has moved', async (t) => {
+    const layer = busyboxLayer(join(ground.directory, 'builds'));
+    const [one, two] = ['one', 'two'].map((version): MadeImage => {
+      writeFileSync(join(layer, 'version'), `${version}\n`);
+      return makeImage([execFileSync('tar', ['-c', '-C', layer, '.'], { maxBuffer: 2 ** 26 })]);
+    });
+    const images = { 'web:latest': one!, 'web:former': one! };
+    const registry = await startRegistry(t, images);
+    const mete = (command: string, ...args: string[]): Promise<string> =>
+      ground.succeed([command, '--master', cluster.master, ...args]);
+    const prints = (name: string, text: string): Promise<unknown> =>
+      waitFor(`${name} to print ${text}`, async () => {
+        return (await ground.run(['logs', '--master', cluster.master, name])).stdout === text;
+      });
+    const deploy = async (version: string, build: string): Promise<void> => {
+      const flags = ['--image', `${registry.host}/web`, '--env', `V=${version}`, '--cpus', '0.1'];
+      const script = 'echo $V $(cat /version)';
+      await mete(
+        'run',
+        '--name',
+        'web',
+        '--restart',
+        'always',
+        ...flags,
+        '--',
+        'sh',
+        '-c',
+        `${script}; exec sleep 999`,
+      );
+      await mete('run', '--name', 'yearly', '--schedule', '@yearly', ...flags, '--', 'sh', '-c', script);
+      await mete('wait', 'web');
+      await check(`${version} ${build}\n`);
+    };
+    const check = async (text: string): Promise<void> => {
+      await mete('restart', 'yearly');
+      await mete('wait', 'yearly');
+      for (const name of ['web', 'yearly']) await prints(name, text);
+    };
+
+    await deploy('1', 'one');
+    images['web:latest'] = two!;
+    await deploy('2', 'two');
+    await mete('rollback', 'web', 'yearly');
+    await check('1 one\n');
+    await deploy('1', 'two');
+    await mete('stop', 'web', 'yearly');
   });
 
   test('[C71] a missing program is status 127, also for a command in a running container', async () => {

@@ -128,8 +128,8 @@ async function fetchUris(
   const uris = executorInfo.command?.uris ?? [];
   if (uris.length === 0) return;
   try {
-    await fetcher.fetch({ uris, principal: frameworkInfo.principal, ...where });
     if (uris.some(isSent)) createDirectory(logsOf(where.directory), where.user);
+    await fetcher.fetch({ uris, principal: frameworkInfo.principal, ...where });
   } catch (error) {
     throw new Error(`Failed to fetch all URIs for container '${containerId}': ${(error as Error).message}`);
   }

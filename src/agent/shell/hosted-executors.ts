@@ -14,7 +14,8 @@ import { CONTAINER_VARIABLE, type Marks } from '../../containers/processes/membe
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { isSent } from '../../containers/sandbox/fetcher.js';
 import { guardGroup, guardRun } from '../../containers/sandbox/guards.js';
-import { createSandbox } from '../../containers/sandbox/sandbox.js';
+import { logsOf } from '../../containers/sandbox/log-folder.js';
+import { createDirectory, createSandbox } from '../../containers/sandbox/sandbox.js';
 import { canSwitchUser, type User, userToRunAs } from '../../containers/launch/users.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
@@ -134,6 +135,8 @@ export class HostedExecutors {
       const { uris = [] } = executorInfo.command ?? {};
       const awaitsImage = containerizer.name === 'mesos' && hasImage(container) && uris.every(isSent);
       if (uris.length > 0 && !awaitsImage) await fetch(effect, user, signal);
+      // The pull may write to the log before the files arrive.
+      else if (uris.length > 0) createDirectory(logsOf(directory), user);
 
       const { command = {}, resources = [], limits } = effect.task ?? {};
       const { devices } = effect;

@@ -400,8 +400,16 @@ test(
     assert.deepEqual(await use(`app@${next.digest}`), [next.digest, undefined, undefined]);
     assert.equal(registry.requests.length, before + 1, 'a start waits for no retries');
 
-    registry.intercept = (_request, response) => Boolean(response.writeHead(404).end());
-    await rejects(use('app'), 'NOT_FOUND', /does not have latest/);
+    for (const status of [401, 403, 404]) {
+      registry.intercept = (_request, response) => Boolean(response.writeHead(status).end());
+      const [digest, , failure] = await use('app');
+      assert.deepEqual([digest, typeof failure], [next.digest, 'string']);
+    }
+    await rejects(use('other'), 'NOT_FOUND', /does not have latest/);
+
+    images['app:latest'] = IMAGE;
+    registry.intercept = ({ method }, response) => method === 'HEAD' && Boolean(response.writeHead(404).end());
+    assert.deepEqual(await use('app'), [IMAGE.digest, IMAGE.digest, undefined], 'only the check is refused');
   },
 );
 

@@ -9,7 +9,7 @@ import { platformOf } from '../manifest.js';
 import { DOCKER_HUB, type ImageReference, isLatest, printReference, type RegistryReference } from '../reference.js';
 import { parseDockerConfig } from '../registry/credentials.js';
 import { RegistryHttp } from '../registry/http.js';
-import { findImage, type FoundImage, type ImageSource } from '../sources/image-source.js';
+import { digestOfBytes, findImage, type FoundImage, type ImageSource } from '../sources/image-source.js';
 import { collectImages, type CollectOptions } from './collect.js';
 import { KeyedMutex, Semaphore, SingleFlight } from './concurrency.js';
 import { type DefaultRegistry, parseDefaultRegistry } from './default-registry.js';
@@ -208,12 +208,15 @@ class Store implements ImageStore {
     return record !== null && (await this.useAll(record)) ? record : null;
   }
 
-  /** Asks a registry once which digest a name has. Registries limit the number of pulls, but not of checks. */
+  /**
+   * Asks a registry which digest a name has. Registries limit the number of pulls, but not of checks. The manifest
+   * decides if the check tells nothing, since some registries refuse only the check.
+   */
   private async check(reference: ImageReference, work: PullWork): Promise<{ digest: string | null; failure?: string }> {
     const timeout = AbortSignal.timeout(CHECK_MS);
     const source = await openSource(reference, this.context, work, AbortSignal.any([work.signal, timeout]));
     try {
-      return { digest: (await source.rootDigest?.()) ?? null };
+      return { digest: (await source.rootDigest?.()) ?? digestOfBytes(await source.root()) };
     } catch (error) {
       work.signal.throwIfAborted();
       const reason = error instanceof MeteError ? error.reason : errorMessage(error);
