@@ -152,3 +152,12 @@ test('the script, files and input travel with the command', async (t) => {
   writeFileSync('large.sh', long, { mode: 0o755 });
   assert.match(await errorOf('--count', '2', '--file', 'large.sh'), /"large\.sh": .*at most 256 KiB/);
 });
+
+test('a repeated condition adds to the earlier ones, or is refused', async () => {
+  const flags = '--any-of zone=a --any-of zone=b,c --none-of rack=a --none-of rack=b --env A=1 --env A=2';
+  const { anyOf, noneOf, env } = await jobOf('run', ...flags.split(' '), '--', 'true');
+  assert.deepEqual([anyOf, noneOf, env], [{ zone: 'a,b,c' }, { rack: 'a,b' }, { A: '2' }]);
+
+  assert.match(await errorOf('--constraint', 'rack=a', '--constraint', 'rack=b'), /write --any-of rack=a,b/);
+  assert.match(await errorOf('--after', 'load=failed', '--after', 'load'), /load=failed is given, too/);
+});

@@ -127,16 +127,28 @@ function gpusIn(text: string): number {
   throw invalid('--gpus', text, 'it is not a whole number', 'write 1');
 }
 
+/** The value of a name that a flag gives again. Conditions add up, so none of them may replace another. */
+function repeatedValue(flag: string, name: string, former: string, value: string): string {
+  if (flag === '--any-of' || flag === '--none-of') return `${former},${value}`;
+  if (former === value || (flag !== '--constraint' && flag !== '--after')) return value;
+
+  const hint = flag === '--after' ? 'give one state' : `write --any-of ${name}=${former},${value}`;
+  throw invalid(flag, `${name}=${value}`, `${name}=${former} is given, too`, hint);
+}
+
 /** `NAME=value` of each use of a flag. */
 function pairsIn(flag: string, given: readonly string[]): Record<string, string> {
   const hint = `write ${flag} ${EXAMPLES[flag] ?? 'NAME=value'}`;
-  return Object.fromEntries(
-    given.map((text) => {
-      const at = text.indexOf('=');
-      if (at < 1) throw invalid(flag, text, 'it has no name or no value', hint);
-      return [text.slice(0, at), text.slice(at + 1)];
-    }),
-  );
+  const pairs = new Map<string, string>();
+  for (const text of given) {
+    const at = text.indexOf('=');
+    if (at < 1) throw invalid(flag, text, 'it has no name or no value', hint);
+
+    const [name, value] = [text.slice(0, at), text.slice(at + 1)];
+    const former = pairs.get(name);
+    pairs.set(name, former === undefined ? value : repeatedValue(flag, name, former, value));
+  }
+  return Object.fromEntries(pairs);
 }
 
 function valueOf(field: FieldFlag, given: unknown): unknown {
