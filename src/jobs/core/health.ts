@@ -9,6 +9,7 @@ import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy, setPhase, setSilent } from './instances.js';
 import { requestAgentList } from './lost-agents.js';
+import { keepImage } from './pinned-image.js';
 import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
 import { amend, type ControllerState, type Instance, type LaunchedInstance, isWanted } from './state.js';
 import { timerOf } from './timers.js';
@@ -21,7 +22,10 @@ const HOLDER_START_MS = 5_000;
 
 function becomeHealthy(state: ControllerState, instance: LaunchedInstance): void {
   const { task } = instance;
-  if (task.healthyMs === null) instance.job.progressMs = state.nowMs;
+  if (task.healthyMs === null) {
+    instance.job.progressMs = state.nowMs;
+    if (isService(instance.job.stored.spec)) keepImage(state, instance);
+  }
   task.healthyMs ??= state.nowMs;
   // A version on trial is healthy when all its instances are.
   const { revision, onTrial, wasHealthy } = instance.job.stored;

@@ -64,6 +64,7 @@ export function newTask(
     launchedMs: startedMs ?? nowMs,
     startedMs,
     runningMs: null,
+    imageDigest: undefined,
     clockOffsetMs: 0,
     isChecked: false,
     isHealthy: false,

@@ -68,14 +68,18 @@ export function createJob(state: ControllerState, spec: JobSpec, effects: Contro
 
 /** Runs a job without running tasks again, perhaps with a new description. */
 export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, effects: ControllerEffects): Job {
-  const { spec: before, stopped, wasHealthy, scaled, createdMs, createdSequence } = former.stored;
+  const { spec: before, stopped, wasHealthy, imageDigest, scaled, createdMs, createdSequence } = former.stored;
   const isChanged = changedFields(before, spec).length > 0;
   if (isChanged) nextVersion(state, former, spec);
   // A follower of a schedule that is resumed waits for the next run.
   const number = before.indices === spec.indices ? former.stored.number : undefined;
   const job = replace(state, spec, stopped === true && isRecurring(state, spec), { number, key: former.stored.key });
   job.versions = former.versions;
-  amend(state, job, { scaled, deployedBy: former.stored.deployedBy, wasHealthy: isChanged ? undefined : wasHealthy });
+  amend(state, job, {
+    scaled,
+    deployedBy: former.stored.deployedBy,
+    ...(isChanged ? {} : { wasHealthy, imageDigest }),
+  });
   const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
   if (isResumed) amend(state, job, { createdMs, createdSequence });
   if (job.stored.wasHealthy !== true && fallbackOf(job) !== undefined) amend(state, job, { onTrial: true });

@@ -48,6 +48,8 @@ export interface InstanceTask {
   isHealthy: boolean;
   /** When it was first healthy, as far as this leader knows. */
   healthyMs: number | null;
+  /** What the tag `latest` stood for at its start, if this leader has seen that. */
+  imageDigest: string | undefined;
   /** Why its latest health check failed; empty if it did not. */
   healthError: string;
   /** Its agent has not reported it since it was unreachable, or since the failover. */

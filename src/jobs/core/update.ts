@@ -43,7 +43,7 @@ import {
   wantedCount,
 } from './state.js';
 import { timerOf, TIMERS } from './timers.js';
-import { changeSpec, fallbackOf, nextVersion, restoredSpec, unstoredFilesOf } from './versions.js';
+import { changeSpec, fallbackOf, hasUnknownImage, nextVersion, restoredSpec, unstoredFilesOf } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
 export function matchCount(state: ControllerState, job: Job): void {
@@ -355,6 +355,7 @@ export function rollBack(
   } = job.stored;
   const reason = why ?? 'requested by a user';
   const unstored = unstoredFilesOf(target.spec).map((file) => file.name);
+  if (hasUnknownImage(target)) unstored.push(target.spec.image!);
   const limit = unstored.length === 0 ? '' : `; not restored, but downloaded at each start: ${unstored.join(', ')}`;
   const message = `revision ${revision} was rolled back: ${reason}${limit}`;
   if (why !== null) notify(state, job, 'rolled-back', message);

@@ -8,6 +8,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { addFollower, inputsFor, removeFollower } from './after.js';
 import { runsSpec } from './changed-fields.js';
+import { followsLatest } from './pinned-image.js';
 import { isOutdated, isService } from './policies.js';
 import { nextSequence } from './sequence.js';
 import { amend, type ControllerState, type Job } from './state.js';
@@ -58,7 +59,12 @@ export function unstoredFilesOf({ files = [] }: JobSpec): NonNullable<JobSpec['f
   return files.filter(({ url = '', digest }) => digest === undefined && /^https?:/.test(url));
 }
 
-/** The description after a rollback, which keeps the count. */
+/** Whether the tag of a version may stand for another image by now, and nobody knows which one it ran. */
+export function hasUnknownImage({ spec, imageDigest }: StoredVersion): boolean {
+  return imageDigest === undefined && followsLatest(spec);
+}
+
+/** The description after a rollback, which keeps the count. It names the image that the version ran. */
 export function restoredSpec(
   {
     stored: {
@@ -67,8 +73,9 @@ export function restoredSpec(
   }: Job,
   target: StoredVersion,
 ): JobSpec {
-  const { count: _former, ...rest } = target.spec;
-  return count === undefined ? rest : { ...rest, count };
+  const { spec, imageDigest } = target;
+  const image = imageDigest === undefined ? {} : { image: `${spec.image}@${imageDigest}` };
+  return withChanges(spec, { count: count ?? null, ...image });
 }
 
 /**
@@ -91,9 +98,9 @@ function leaveOutdated(state: ControllerState, job: Job): void {
 
 /** Makes a description the current one. `restored`: the former version that it comes from. */
 export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
-  const { spec: before, revision, wasHealthy = false, credential, deployedBy } = job.stored;
-  const signed = defined({ credential, deployedBy });
-  const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs, ...signed };
+  const { spec: before, revision, wasHealthy = false, credential, deployedBy, imageDigest } = job.stored;
+  const known = defined({ credential, deployedBy, imageDigest });
+  const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs, ...known };
   const all = [replaced, ...job.versions.filter((one) => one !== restored)];
   // The latest healthy version outlives any number of failed ones.
   const kept = all.findIndex(({ healthy }) => healthy);
@@ -106,6 +113,7 @@ export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, res
     wasHealthy: isHealthy || undefined,
     onTrial: isOnTrial || undefined,
     deployedBy: restored?.deployedBy,
+    imageDigest: undefined,
   });
   // The revocation of a certificate also covers the former versions that were submitted with it.
   if (restored?.credential !== undefined) amend(state, job, { credential: restored.credential });

@@ -81,6 +81,8 @@ const shared = optional(list(text('Id.'), 'Entries with further fields of `spec`
 
 const deployedBy = optional(text('Who deployed this version, if not the principal of the job; empty: nobody known.'));
 
+const imageDigest = since(11, optional(text('What the tag `latest` stood for in the last instance that worked.')));
+
 export const storedVersion = object(
   {
     revision: integer('Its last revision.'),
@@ -90,6 +92,7 @@ export const storedVersion = object(
     replacedMs: timeMs('When the next version took its place.', 'replaced'),
     shared,
     deployedBy,
+    imageDigest,
   },
   'A former version of a job.',
 );
@@ -172,6 +175,7 @@ export const storedJob = object(
     shared,
     deployedBy,
     pinnedImage: since(11, optional(pinnedImage)),
+    imageDigest,
   },
   'A job.',
 );

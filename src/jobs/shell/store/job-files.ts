@@ -5,7 +5,7 @@ import { parseStoreUri, printStoreUri } from '../../../protocol/file-store.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { JobCall } from '../../core/events.js';
-import { previousOf, unstoredFilesOf } from '../../core/versions.js';
+import { hasUnknownImage, previousOf, unstoredFilesOf } from '../../core/versions.js';
 import type { JobControllers } from '../job-controllers.js';
 import type { JobSession } from '../session.js';
 import type { FileStore } from './file-store.js';
@@ -40,7 +40,7 @@ export async function confirmFiles(
   }
 }
 
-/** Throws MeteError INVALID_ARGUMENT if a rollback would lead to a version whose files are lost, or unknown. */
+/** Throws MeteError INVALID_ARGUMENT if a rollback would lead to a version whose files or image are lost, or unknown. */
 export async function confirmRollback(
   store: FileStore | null,
   session: JobSession,
@@ -59,6 +59,10 @@ export async function confirmRollback(
   if (reused !== undefined) {
     const reason = `its file ${reused.name} is not in the store, and its URL has the content of the current version`;
     throw invalid('revision', target.revision, reason, 'check the URL, and apply that version again');
+  }
+  if (hasUnknownImage(target)) {
+    const reason = `it is not known which build of ${target.spec.image} it ran`;
+    throw invalid('revision', target.revision, reason, 'apply that version again, with the tag or digest of the build');
   }
   if (store === null) return;
 
