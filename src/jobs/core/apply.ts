@@ -21,6 +21,7 @@ import {
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
+import { outputRefusal } from './output-files.js';
 import { hasIndex, isBatch, isLost, isOutdated, isService } from './policies.js';
 import { describeAgain } from './restore/lost-jobs.js';
 import { announceRun } from './runs.js';
@@ -68,6 +69,9 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   if (refusal !== undefined) return refusal;
 
   const plans = outcomes.filter((outcome) => 'step' in outcome).map((plan) => withFields(plan, { key }));
+  const [sharedOutput] = plans.flatMap(({ step, spec }) => (step === 'none' ? null : outputRefusal(spec)) ?? []);
+  if (sharedOutput !== undefined) return sharedOutput;
+
   const applied = plans.map((plan) => describe(state, plan));
   if (isDryRun(call)) return applied;
 

@@ -16,7 +16,8 @@ import {
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
-import { isBatch, isLost, isOutdated, isService } from './policies.js';
+import { outputRefusal } from './output-files.js';
+import { countOf, isBatch, isLost, isOutdated, isService } from './policies.js';
 import { noteDeletion } from './restore/deletions.js';
 import { noteSoon } from './restore/take-notes.js';
 import { retryOf } from './retry.js';
@@ -121,6 +122,9 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
   if (spec.tasks !== undefined) return badRequest(`job ${spec.name} has \`tasks\`; change those instead`);
   const fault = countFault(spec);
   if (fault !== null) return badRequest(`count ${count}: ${fault.reason}; ${fault.hint}`);
+  const sharedOutput = count > countOf(job.stored.spec) ? outputRefusal(spec) : null;
+  if (sharedOutput !== null) return sharedOutput;
+
   adjust(state, job, spec, effects);
   amend(state, job, { scaled: true });
   return null;
@@ -185,6 +189,9 @@ function revert(
     return badRequest(`job ${name} has no previous version ${which}${hint}`);
   }
   if (!isCompatible(spec, target.spec)) return badRequest(`revision ${to} is another kind of job; apply its file`);
+  const sharedOutput = outputRefusal(restoredSpec(job, target));
+  if (sharedOutput !== null) return sharedOutput;
+
   if (isService(spec)) rollBack(state, job, target, null, effects);
   else if (spec.schedule !== undefined) redescribe(state, job, restoredSpec(job, target), effects);
   else return badRequest(`job ${name} is neither a service nor has a schedule; apply the former file`);

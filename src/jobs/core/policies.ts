@@ -138,3 +138,8 @@ export function volumeMbOf(size: string): number {
 export function volumeNameOf(path: string): string {
   return path.startsWith('/') ? 'volume' : path;
 }
+
+/** Whether `sbatch` or another command of Slurm has submitted a job. */
+export function isOfSlurm({ labels }: JobSpec): boolean {
+  return labels?.['slurm.partition'] !== undefined;
+}

@@ -15,6 +15,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
+import { isOfSlurm } from '../core/policies.js';
 import type { Job } from '../core/state.js';
 import type { JobControllers } from './job-controllers.js';
 import type { Trust } from './policy.js';
@@ -28,8 +29,8 @@ function keyOf({ sessionKey, credentials = new Map(), tls }: Trust): Uint8Array 
     .digest();
 }
 
-function isClient({ module, labels }: JobSpec): boolean {
-  return module !== undefined || labels?.['slurm.partition'] !== undefined;
+function isClient(spec: JobSpec): boolean {
+  return spec.module !== undefined || isOfSlurm(spec);
 }
 
 export class DriverTokens {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { checkOutputFiles } from '../../../src/clients/cli/jobs/managed/output-files.js';
+import { checkOutputFiles } from '../../../src/jobs/core/output-files.js';
 import { meteIn } from './run-mete.js';
 
 const ARRAY = { name: 'sweep', command: 'x', count: 3, chdir: '/data', stdout: 'out.log' };

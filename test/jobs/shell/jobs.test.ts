@@ -325,3 +325,32 @@ test('a rollback refuses a URL that was not stored, if the current version has i
   assert.equal((await ask('/jobs/web/rollback?revision=1', {})).status, 200);
   assert.equal((await ask('/jobs/web/rollback?revision=2', {})).status, 200);
 });
+
+test('a rollback refuses the tag latest, unless the build that the version ran is known', async (t) => {
+  const { ask } = await serving(t);
+  const refused = ['app', 'host:5000/team/app', 'app:latest'];
+  const images = [...refused, 'host:5000/app:1', `app@sha256:${'0'.repeat(64)}`, 'oci:/images/app', 'app:2'];
+  for (const image of images) assert.equal((await ask('/jobs/web', { ...SPEC, image })).status, 200);
+
+  for (const [i, image] of images.slice(0, -1).entries()) {
+    const { status, text } = await ask(`/jobs/web/rollback?revision=${i + 1}`, {});
+    assert.equal(status, refused.includes(image) ? 400 : 200, image);
+    if (status === 400) assert.match(text, /not known which build .* apply that version again/);
+  }
+});
+
+test('no call lets the instances of a job erase one output file, unless Slurm would', async (t) => {
+  const { ask } = await serving(t);
+  const one = { name: 'one', command: 'x', stdout: '/data/out.log', hold: true };
+  assert.equal((await ask('/jobs', one)).status, 200);
+
+  const refused = [
+    await ask('/jobs', { ...one, name: 'array', count: 2 }),
+    await ask('/apply', { jobs: [{ ...one, count: 2 }] }),
+    await ask('/jobs/one/scale', { count: 2 }),
+  ];
+  for (const { status, text } of refused) assert.deepEqual([status, /would erase/.test(text)], [400, true], text);
+
+  const ofSlurm = { ...one, name: 'slurm', indices: '1-2', labels: { 'slurm.partition': 'main' } };
+  assert.equal((await ask('/jobs', ofSlurm)).status, 200);
+});

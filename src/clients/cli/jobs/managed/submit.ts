@@ -11,6 +11,7 @@ import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import { NAME } from '../../../../framework/task/core/check-task.js';
 import { checkJob } from '../../../../jobs/core/check-job.js';
+import { checkOutputFiles } from '../../../../jobs/core/output-files.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import { type CommandContext, ExitCode } from '../../context.js';
@@ -26,7 +27,6 @@ import { areSmall, type LocalFiles, PENDING_DIGEST, sendFiles, tooLarge } from '
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
-import { checkOutputFiles } from './output-files.js';
 import { changeJob, checkPermitted, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 import { submitOnce } from './submit-once.js';
 
