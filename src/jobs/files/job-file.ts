@@ -28,9 +28,11 @@ export interface JobFileContent {
 /** An item of `files` that names a file or directory of this machine. */
 export interface LocalFile extends Partial<Pick<JobFile, 'name' | 'executable' | 'extract'>> {
   readonly path: string;
+  /** The paths of all such items of the job. */
+  readonly beside?: readonly string[];
 }
 
-/** Reads local files; a relative path begins in `directory`. Throws Error. */
+/** Reads local files; a relative path begins in `directory`. Throws MeteError INVALID_ARGUMENT. */
 export type EmbedFiles = (local: LocalFile, directory: string) => JobFile[];
 
 interface Origin {
@@ -84,15 +86,18 @@ function ownJob(item: unknown, { embed }: Origin, ignore: (field: string, reason
     throw invalid('field', 'jobs', 'a job file has no such field', 'write the list of jobs alone, without `jobs:`');
   }
   if (embed === undefined || !Array.isArray(job['files'])) return job;
+
+  const locals = job['files'].map((file: unknown, i) => localFileIn(file, `files[${i}]`));
+  const beside = locals.flatMap((local) => local?.path ?? []);
   const files = job['files'].flatMap((file: unknown, i) => {
-    const local = localFileIn(file, `files[${i}]`);
+    const local = locals[i] ?? null;
     try {
-      const items = local === null ? [file] : embed(local);
+      const items = local === null ? [file] : embed({ ...local, beside });
       if (extractsNothing(file, items)) ignore(`files[${i}].extract`, NO_ARCHIVE);
       return items;
     } catch (error) {
-      const hint = 'give a file or directory, relative to the job file; .meteignore leaves files out';
-      throw invalid(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
+      if (!(error instanceof MeteError)) throw error;
+      throw invalid(`files[${i}]`, local?.path, error.reason, `${error.hint}; paths are relative to the job file`);
     }
   });
   return { ...job, files };

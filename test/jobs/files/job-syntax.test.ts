@@ -140,3 +140,17 @@ test('the size of a job counts bytes, and an ambiguous time zone is refused', as
 test('a list under the key jobs is refused with the fix', async () => {
   await assert.rejects(read('jobs: [{name: a, command: x}]'), /"jobs".*write the list of jobs alone/);
 });
+
+test('a job file sends credentials that it names beside their folder', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mete-named-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, '.env'), 'A=1');
+  const namesOf = async (files: string): Promise<string[] | undefined> => {
+    writeFileSync(join(folder, 'job.yaml'), `name: a\ncommand: x\nfiles: ${files}\n`);
+    const { jobs } = await readJobFile(join(folder, 'job.yaml'), readLocal);
+    return (await withOwnFiles(jobs[0]!)).files?.map(({ name }) => name);
+  };
+
+  await assert.rejects(namesOf('[.]'), { reason: /may hold credentials/, hint: /name it in files, too/ });
+  for (const files of ['[., .env]', '[{path: .env}, .]']) assert.deepEqual(await namesOf(files), ['.env', 'job.yaml']);
+});

@@ -1,6 +1,6 @@
 /** The one list of files that may hold credentials. No way of sending takes them unless the user names them. */
-import { closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
-import { basename, join, relative, sep } from 'node:path';
+import { closeSync, constants, existsSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { invalid } from '../../../base/errors.js';
 import { pathOf, shownAs } from '../../../base/file-names.js';
@@ -61,6 +61,26 @@ function hasPrivateKey(path: string, start: Buffer): boolean {
   return PRIVATE_KEY.test(text) || (/\.(?:pem|key)$/.test(path) && text.includes('PRIVATE KEY-----'));
 }
 
+/** Whether pip has installed a file, as with `--target`. The user's own files may lie beside it, so the record decides. */
+function isRecordedByPip(path: string, folder = dirname(path)): boolean {
+  const line = `\n${relative(folder, path).split(sep).join('/')},`;
+  const hasLine = (name: string): boolean =>
+    orElse(() => `\n${readFileSync(pathOf(join(folder, name, 'RECORD')), 'utf8')}`.includes(line), false);
+
+  if (orElse(() => readdirSync(pathOf(folder)), []).some((name) => name.endsWith('.dist-info') && hasLine(name)))
+    return true;
+  return dirname(folder) !== folder && isRecordedByPip(path, dirname(folder));
+}
+
+function looksSecret(folder: string, path: string, target: string): boolean {
+  if (hasSecretName(folder, path) || (target !== path && hasSecretName(realPathOf(folder), target))) return true;
+  if (CODE.test(path)) return false;
+
+  const start = startOf(path);
+  const isSettings = [path, target].some((one) => PACKAGE_SETTINGS.test(basename(one)));
+  return hasPrivateKey(path, start) || (isSettings && LOGIN.test(start.toString('latin1')));
+}
+
 /**
  * Whether a file in a folder of the user may hold credentials. A link counts as its target, too. Throws the errors of the
  * file system.
@@ -68,12 +88,7 @@ function hasPrivateKey(path: string, start: Buffer): boolean {
 export function holdsCredentials(folder: string, path: string): boolean {
   const target = realPathOf(path);
   if (target.split(sep).some((name) => INSTALLED.has(name))) return false;
-  if (hasSecretName(folder, path) || (target !== path && hasSecretName(realPathOf(folder), target))) return true;
-  if (CODE.test(path)) return false;
-
-  const start = startOf(path);
-  const isSettings = [path, target].some((one) => PACKAGE_SETTINGS.test(basename(one)));
-  return hasPrivateKey(path, start) || (isSettings && LOGIN.test(start.toString('latin1')));
+  return looksSecret(folder, path, target) && !isRecordedByPip(target);
 }
 
 export interface FileInFolder {
@@ -84,19 +99,22 @@ export interface FileInFolder {
 
 /**
  * Throws MeteError INVALID_ARGUMENT if files of named folders hold credentials, unless the user has named them, too.
- * `named` has the absolute paths that the user has given as `field`.
+ * `named` has the absolute paths that the user has given as `field`. One of them never makes another less sendable.
  */
 export function refuseCredentials(field: string, named: readonly string[], files: Iterable<FileInFolder>): void {
   const found = [...files].filter(({ folder, path }) => orElse(() => holdsCredentials(folder, path), false));
   if (found.length === 0) return;
 
   const chosen = new Set(named.map((path) => orElse(() => realPathOf(path), path)));
-  const refused = found.filter(({ path }) => !chosen.has(orElse(() => realPathOf(path), path)));
+  const isChosen = (path: string): boolean =>
+    chosen.has(orElse(() => realPathOf(path), path)) ||
+    named.some((other) => pathBelow(other, path) !== null && orElse(() => !holdsCredentials(other, path), false));
+  const refused = found.filter(({ path }) => !isChosen(path));
   if (refused.length === 0) return;
 
   const shown = (path: string): string => printableCell(shownAs(pathBelow('.', path) ?? path)) || '.';
   const paths = [...new Set(refused.map(({ path }) => shown(path)))];
   const reason = `${counted(paths.length, 'file')} may hold credentials: ${paths.join(', ')}`;
-  const hint = `to send such a file, name it, too; to leave it out, add it to .meteignore`;
+  const hint = `to send such a file, name it in ${field}, too; to leave it out, add it to .meteignore`;
   throw invalid(field, shown(refused[0]!.folder), reason, hint);
 }

@@ -27,6 +27,8 @@ export interface FileSource {
   readonly name?: string | undefined;
   /** Replaces the modes of its files. */
   readonly executable?: boolean | undefined;
+  /** Further paths that the user has given with it, but that are read separately. */
+  readonly beside?: readonly string[] | undefined;
 }
 
 /** A path below the working directory stays as it is, so that the command finds it; of others the last part stays. */
@@ -105,6 +107,6 @@ export function* readTree(
       throw invalid(field, source.path, printableCell(errorMessage(error)), hint, error);
     }
   }
-  const paths = sources.map(({ base, path }) => resolve(base, path));
+  const paths = sources.flatMap(({ base, path, beside = [] }) => [path, ...beside].map((one) => resolve(base, one)));
   refuseCredentials(sources[0]?.field ?? '', paths, unnamed);
 }

@@ -60,6 +60,27 @@ test('installed packages, templates and settings without a login are no credenti
   assert.deepEqual(sentFiles(projectWith(t, files), '.').sort(), Object.keys(files).sort());
 });
 
+test('the files that pip has recorded are no credentials, but others beside them are', (t) => {
+  const base = temporaryFolder(t);
+  for (const folder of ['lib', 'lib-1.0.dist-info']) mkdirSync(join(base, folder));
+  writeFileSync(join(base, 'lib-1.0.dist-info/RECORD'), 'lib/test.p12,sha256=x,1\r\n');
+  writeFileSync(join(base, 'lib/test.p12'), 'x');
+  const read = (path: string): unknown => [...readTree([{ field: '--file', path, base }])];
+  for (const path of ['.', 'lib']) read(path);
+
+  for (const name of ['.env', 'lib/own.p12']) writeFileSync(join(base, name), 'x');
+  assert.throws(() => read('.'), { reason: /^2 files may hold credentials/ });
+});
+
+test('a folder that can be sent alone can also be named beside the folder around it', (t) => {
+  const base = temporaryFolder(t);
+  mkdirSync(join(base, '.aws'));
+  writeFileSync(join(base, '.aws/config'), 'x');
+  const read = (...paths: string[]): unknown => [...readTree(paths.map((path) => ({ field: '--file', path, base })))];
+  assert.throws(() => read('.'), /may hold credentials/);
+  read('.', '.aws');
+});
+
 test('a link hides no credentials, not even among the packages', (t) => {
   const folder = projectWith(t, { 'app/node_modules/.keep': '', 'lib/.env': '', 'home/.netrc': '' });
   symlinkSync('../../lib', join(folder, 'app/node_modules/lib'));

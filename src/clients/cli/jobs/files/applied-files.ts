@@ -33,19 +33,14 @@ const FILLED_FIELDS: readonly string[] = ['user', 'count', 'hold', 'suspend'];
 /** The local files for which an item of `files` stands until they are sent. */
 const pending = new WeakMap<JobFile, LocalFiles>();
 
-/** The items for a path of a job file, which is in `base`. Throws Error. */
+/** The items for a path of a job file, which is in `base`. Throws MeteError INVALID_ARGUMENT. */
 export function readLocal(
-  { path, name, executable, extract = false }: LocalFile,
+  { path, name, executable, extract = false, beside }: LocalFile,
   base: string,
   warn?: SendOptions['warn'],
 ): JobFile[] {
-  const read = (source: Pick<LocalFile, 'path' | 'name'>): LocalFiles => {
-    try {
-      return localFiles([{ ...source, field: 'path', base, executable: extract ? false : executable }], warn);
-    } catch (error) {
-      throw error instanceof MeteError ? new Error(error.reason, { cause: error }) : error;
-    }
-  };
+  const read = (source: Pick<LocalFile, 'path' | 'name'>): LocalFiles =>
+    localFiles([{ ...source, field: 'files', base, beside, executable: extract ? false : executable }], warn);
 
   // The agent extracts an item by its name, so each archive needs one.
   const whole = read({ path, ...(name === undefined ? {} : { name }) });
@@ -63,13 +58,19 @@ function embeddedItems(item: JobFile, local: LocalFiles): JobFile[] | null {
   return embedded(local, !extract)?.map((file) => (extract ? { ...file, extract } : file)) ?? null;
 }
 
+function contentKeyOf({ executable: _executable, ...file }: JobFile): string {
+  return JSON.stringify(file);
+}
+
 /** The job with its local files in its description; null if they do not fit. */
 function withEmbeddedFiles(spec: JobSpec): JobSpec | null {
   const files = spec.files?.map((item) => (pending.has(item) ? embeddedItems(item, pending.get(item)!) : [item]));
   if (files === undefined) return spec;
   if (files.includes(null)) return null;
 
-  const whole = { ...spec, files: files.flatMap((items) => items ?? []) };
+  // Items may overlap, as `.` and `.env` do. The later one decides whether a file is executable.
+  const byContent = files.flatMap((items) => items ?? []).map((file) => [contentKeyOf(file), file] as const);
+  const whole = { ...spec, files: [...new Map(byContent).values()] };
   try {
     // The role of a volume may come later.
     checkJob({ role: 'any', ...whole });
