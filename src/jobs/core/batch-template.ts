@@ -27,12 +27,25 @@ function exportsOf(spec: JobSpec): string[] {
   ]);
 }
 
+/** 1 or 2 if a pattern names a log. Among sent files, the logs are not in the sandbox, so only this reaches them. */
+function descriptorOf(pattern: string | undefined, { chdir }: JobSpec): number | null {
+  const name = chdir === undefined ? pattern?.replace(/^(?:\.\/+)+/, '') : undefined;
+  return name === 'stdout' ? 1 : name === 'stderr' ? 2 : null;
+}
+
 function redirectionsOf(spec: JobSpec): string[] {
   // The restart of a service must not erase the output that explains its crash.
   const { stdout, stderr, append = isService(spec) } = spec;
-  const lines = stdout === undefined ? [] : [redirection('stdout', wordOf(stdout, spec), !append)];
-  if (stderr !== undefined) return [...lines, redirection('stderr', wordOf(stderr, spec), !append)];
-  return stdout === undefined ? [] : [...lines, 'exec 2>&1'];
+  const lines = Object.entries({ stdout, stderr }).flatMap(([stream, pattern], i) => {
+    const log = descriptorOf(pattern, spec);
+    if (log !== null) return [`exec ${i + 1}>&${log + 7}`];
+    return pattern === undefined ? [] : [redirection(stream as 'stdout' | 'stderr', wordOf(pattern, spec), !append)];
+  });
+  if (stdout !== undefined && stderr === undefined) lines.push('exec 2>&1');
+
+  // The descriptors 8 and 9 keep the logs while 1 and 2 change.
+  const namesLog = (descriptorOf(stdout, spec) ?? descriptorOf(stderr, spec)) !== null;
+  return namesLog ? ['exec 8>&1 9>&2', ...lines, 'exec 8>&- 9>&-'] : lines;
 }
 
 /** With `firstOnly`, a signal must not end the other instances. Only their steps get it. */
@@ -50,7 +63,7 @@ export function warningLabels({ warning }: JobSpec, isHolder = false): Record<st
 /** A file of the user ends with the reason for a kill. The line has the form that the clients of Slurm search for. */
 export function killNoticeLabels(spec: JobSpec): Record<string, string> {
   const { chdir, stdout, stderr = stdout } = spec;
-  if (stderr === undefined || isService(spec)) return {};
+  if (stderr === undefined || descriptorOf(stderr, spec) !== null || isService(spec)) return {};
 
   const due = `case $${KILL_CAUSE_VARIABLE} in timeout) d='TIME LIMIT';; preemption) d=PREEMPTION;; *) d=;; esac`;
   const directory = chdir === undefined ? '' : `cd ${shellQuote(chdir)} && `;
