@@ -174,8 +174,11 @@ class Range {
     isHome_ = home != nullptr && sandbox_ == home;
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
-    for (const char* name : STREAM_FILES) std::erase(files_, name);
-    hasLogFolders_ = lstat(STREAM_FILES[0], &found) != 0;
+    const std::string logs = "../" + sandbox_.substr(sandbox_.rfind('/') + 1) + LOGS_SUFFIX;
+    hasLogFolders_ = lstat(logs.c_str(), &found) == 0;
+    if (!hasLogFolders_) {
+      for (const char* name : STREAM_FILES) std::erase(files_, name);
+    }
     isSupplied_ = stat(("tasks/" + idOf(atol(arguments_[FIRST_INDEX]))).c_str(), &found) == 0;
     if (!isSupplied_) return mkdir("tasks", mode_) == 0;
 

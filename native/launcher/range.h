@@ -8,7 +8,7 @@
  * before the next one starts. ARGUMENTs begin with argv[0]. With SKIP > 0 the arguments from that position on are tried
  * as the command first.
  *
- * If the sandbox has no `stdout`, neither has the directory of an index: its logs are in tasks/ID.mete-logs
+ * If the sandbox has its logs beside it, so has the directory of an index: they are in tasks/ID.mete-logs
  * (src/containers/sandbox/log-folder.ts).
  *
  * If the directory of the first index exists, the agent has put the files there, and supplies the other directories,

@@ -190,6 +190,42 @@ test('a file that a task calls stdout is kept beside its log', async () => {
   await outputIn('.', ['files', 'both', '.', '--download', 'both']);
   const textOf = (name: string): string => fs.readFileSync(join(project.directory, 'both', name), 'utf8');
   assert.deepEqual([textOf('stdout'), textOf('stdout.task')], ['log\n', 'result\n']);
+
+  await outputIn('.', ['files', 'both', 'stdout', '--download', 'named']);
+  assert.deepEqual(fs.readdirSync(join(project.directory, 'named')).sort(), ['stdout', 'stdout.task']);
+});
+
+test('the names stdout and stderr of output files mean the logs', async () => {
+  project.write({ 'a.txt': '' });
+  const cases: [flags: string, out: string, err: string][] = [
+    ['--stdout stdout', 'out\nerr\n', ''],
+    ['--stdout ./stderr --stderr stdout', 'err\n', 'out\n'],
+    ['--stdout own --stderr stdout', 'err\n', ''],
+  ];
+  for (const [flags, ...logs] of cases) {
+    const { name, output } = await runAs('job', [...flags.split(' '), ...SHELL, 'echo out; echo err >&2']);
+    assert.deepEqual([output, await outputIn('.', ['logs', '--stderr', name])], logs, flags);
+  }
+});
+
+test('files and folders with the names of logs are sent, and come back', async () => {
+  for (const more of ['x', 'x'.repeat(300_000)]) {
+    const folder = `logs-${more.length}`;
+    const sent = { stdout: 'one\n', 'stdout.task': 'two\n', 'stderr/inner': 'three\n', more };
+    project.write(Object.fromEntries(Object.entries(sent).map(([name, text]) => [`${folder}/${name}`, text])));
+    const args = ['--file', '.', '--', 'cat', 'stdout', 'stdout.task', 'stderr/inner'];
+    const log = 'one\ntwo\nthree\n';
+    await inEachForm(async (form) => assert.equal((await runAs(form, args, folder)).output, log));
+    assert.equal(await outputIn(folder, ['run', '--name', folder, '--count', '60', ...args]), log.repeat(60));
+
+    await outputIn('.', ['files', folder, '.', '--download', `${folder}-back`]);
+    for (let index = 0; index < 60; index++) {
+      const textOf = (name: string): string =>
+        fs.readFileSync(join(project.directory, `${folder}-back/${index}`, name), 'utf8');
+      const names = ['stdout', 'stdout.task.task', 'stdout.task', 'stderr.task/inner'];
+      assert.deepEqual(names.map(textOf), [log, 'one\n', 'two\n', 'three\n']);
+    }
+  }
 });
 
 test('an edited file is newer than what the last task has built, also if the edit is undone', async () => {

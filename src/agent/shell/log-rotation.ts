@@ -3,7 +3,7 @@
  * process has it open; older copies are renamed, and the oldest is removed. Lines that are written between the last
  * read and the truncation, some microseconds, are lost.
  */
-import { constants, ftruncateSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { constants, existsSync, ftruncateSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readdir, realpath, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { logsOf } from '../../containers/sandbox/log-folder.js';
@@ -91,6 +91,8 @@ export async function rotateLogs(sandbox: string, limits: LogLimits): Promise<vo
   const real = await realpath(sandbox).catch(() => sandbox);
   const tasks = await readdir(join(real, 'tasks')).catch(() => []);
   for (const directory of [real, logsOf(real), ...tasks.map((name) => join(real, 'tasks', name))]) {
+    // If the logs are beside a folder, the files of these names in it are the user's.
+    if (existsSync(logsOf(directory))) continue;
     if ((await realpath(directory).catch(() => '')) !== directory) continue;
     for (const name of NAMES) await rotate(join(directory, name), limits).catch(() => undefined);
   }

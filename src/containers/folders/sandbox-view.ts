@@ -12,12 +12,10 @@ import { MIB } from '../../base/size.js';
 import type { FolderView } from '../../platform/http/folder-view.js';
 import { readUntrusted } from '../../platform/system/files.js';
 import { REMOVAL_MARK } from '../../protocol/file-store.js';
-import { LOG_FILE, LOGS_SUFFIX, logsOf } from '../sandbox/log-folder.js';
+import { LOG_FILE, LOGS_SUFFIX, logsOf, OWN_SUFFIX } from '../sandbox/log-folder.js';
 import { parentOf } from './user-trees.js';
 
 const RECORD_FILE = '.mete-sent';
-/** A file that a task has given the name of a log shows with this ending. */
-const OWN_SUFFIX = '.task';
 const MAX_RECORD_BYTES = 64 * MIB;
 /** As in Linux. */
 const MAX_LINKS = 40;
@@ -79,23 +77,20 @@ export class SandboxView implements FolderView {
 
   async resolve(path: string): Promise<string> {
     this.layerOf(path);
-    if ((await this.storedLog(path)) !== null || (await this.behindLog(path)) !== null) return path;
+    if ((await this.storedLog(path)) !== null) return path;
 
-    const real = await realpath(pathOf(path), 'buffer').then(nameOf, () => this.followLinks(path));
+    const own = await this.ownPath(path);
+    const real = await realpath(pathOf(own), 'buffer').then(nameOf, () => this.followLinks(own));
     const shown = join(dirname(real).slice(0, -LOGS_SUFFIX.length), basename(real));
-    return (await this.storedLog(shown)) === real ? shown : real;
+    return (await this.storedLog(shown)) === real ? shown : this.shownPath(real);
   }
 
   async locate(path: string): Promise<string> {
-    const log = (await this.storedLog(path)) ?? (await this.behindLog(path));
-    if (log !== null) return log;
-
-    const sent = this.inOriginal(path);
-    if (sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null) return path;
-    return (await this.isFreeOfLinks(dirname(sent))) ? sent : path;
+    return (await this.storedLog(path)) ?? this.locateOwn(await this.ownPath(path));
   }
 
-  async namesIn(path: string, stored: readonly string[]): Promise<readonly string[]> {
+  async namesIn(shown: string, stored: readonly string[]): Promise<readonly string[]> {
+    const path = await this.ownPath(shown);
     const own = await this.withLogs(path, stored);
     const folder = this.inOriginal(path);
     if (folder === null) return own;
@@ -124,11 +119,44 @@ export class SandboxView implements FolderView {
     return orElse(() => lstatSync(stored).isFile(), false) ? stored : null;
   }
 
-  /** The file of the task that a log hides, if `path` is its name with OWN_SUFFIX; otherwise null. */
-  private async behindLog(path: string): Promise<string | null> {
-    const own = path.slice(0, -OWN_SUFFIX.length);
-    if (!path.endsWith(OWN_SUFFIX) || existsSync(path) || (await this.storedLog(own)) === null) return null;
-    return (await this.isFreeOfLinks(dirname(own))) && orElse(() => lstatSync(own).isFile(), false) ? own : null;
+  /** Where an entry is stored that the task has under this path. */
+  private async locateOwn(path: string): Promise<string> {
+    const sent = this.inOriginal(path);
+    if (sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null) return path;
+    return (await this.isFreeOfLinks(dirname(sent))) ? sent : path;
+  }
+
+  private async hasOwn(path: string): Promise<boolean> {
+    return (await lstat(pathOf(await this.locateOwn(path))).catch(() => null)) !== null;
+  }
+
+  /** The path under which an entry shows that a log hides; null for others. 0.7.0 had links to the logs there. */
+  private async aliasOf(path: string): Promise<string | null> {
+    const log = await this.storedLog(path);
+    if (log === null || !(await this.hasOwn(path)) || (await realpath(path).catch(() => '')) === log) return null;
+
+    let alias = path + OWN_SUFFIX;
+    while (await this.hasOwn(alias)) alias += OWN_SUFFIX;
+    return alias;
+  }
+
+  /** The entry at the top of a task's folder that contains a path, or is it; empty outside of the sandbox. */
+  private topOf(path: string): string {
+    const below = path.startsWith(`${this.sandbox}/`) ? path.slice(this.sandbox.length) : '';
+    return below && this.sandbox + (/^(?:\/tasks\/[^/]+)?\/[^/]+/.exec(below)?.[0] ?? '');
+  }
+
+  private async shownPath(own: string): Promise<string> {
+    const top = this.topOf(own);
+    return ((await this.aliasOf(top)) ?? top) + own.slice(top.length);
+  }
+
+  /** The reverse of `shownPath`. */
+  private async ownPath(shown: string): Promise<string> {
+    const top = this.topOf(shown);
+    let own = top;
+    while (own.endsWith(OWN_SUFFIX)) own = own.slice(0, -OWN_SUFFIX.length);
+    return own !== top && (await this.aliasOf(own)) === top ? own + shown.slice(top.length) : shown;
   }
 
   private async withLogs(folder: string, names: readonly string[]): Promise<readonly string[]> {
@@ -136,8 +164,8 @@ export class SandboxView implements FolderView {
     if (!(await this.hasLogs(folder))) return names;
 
     const logs = (await readdir(logsOf(folder)).catch(() => [])).filter((name) => LOG_FILE.test(name));
-    const hidden = logs.filter((name) => orElse(() => lstatSync(join(folder, name)).isFile(), false));
-    return [...new Set([...names, ...logs, ...hidden.map((name) => name + OWN_SUFFIX)])];
+    const aliases = await Promise.all(logs.map(async (name) => basename(await this.shownPath(join(folder, name)))));
+    return [...new Set([...names, ...logs, ...aliases])];
   }
 
   /** The user can later create a folder where the original has a link, which may lead anywhere on the agent. */
@@ -186,7 +214,7 @@ export class SandboxView implements FolderView {
       at = join(at, rest.pop()!);
       if (`${this.sandbox}/`.startsWith(`${at}/`)) continue;
 
-      const place = pathOf(await this.locate(at));
+      const place = pathOf(await this.locateOwn(at));
       const found = await lstat(place);
       if (!found.isSymbolicLink()) {
         if (rest.length > 0 && !found.isDirectory()) throw new Error(`${basename(at)} is not a folder`);

@@ -17,8 +17,8 @@ import { partsIn } from './user-trees.js';
 /** How long the copy of an ended task waits for another task. */
 const SPARE_MS = 30_000;
 
-/** The runner of a range creates these entries. It handles a sandbox that has one of them without the agent. */
-const RANGE_NAMES = ['/tasks', '/stdout', '/stderr'];
+/** The runner of a range creates this folder. It handles a sandbox that has one without the agent. */
+const RANGE_FOLDER = '/tasks';
 
 export interface SentFoldersOptions {
   readonly workDir: string;
@@ -83,7 +83,7 @@ export class SentFolders {
 
     const holder = this.host.holders.get(sandbox);
     if (range === null || holder === undefined || others.length > 0) return;
-    if (RANGE_NAMES.some((name) => holder.copy.layout.indices.has(name))) return;
+    if (holder.copy.layout.indices.has(RANGE_FOLDER)) return;
     running.stopRange = await tree.startRange(holder, range, signal);
   }
 

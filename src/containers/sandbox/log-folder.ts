@@ -7,6 +7,9 @@ import { basename } from 'node:path';
 
 export const LOGS_SUFFIX = '.mete-logs';
 
+/** A file or folder of a task that has the name of a log shows with this ending, repeated until the name is free. */
+export const OWN_SUFFIX = '.task';
+
 /** The logs, their rotated parts, and the notes of the rotation. */
 export const LOG_FILE = /^(?:std(?:out|err)(?:\.\d+)?|\.std(?:out|err)-rotated)$/;
 

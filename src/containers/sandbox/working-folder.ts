@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { nameOf, pathOf } from '../../base/file-names.js';
-import { LOG_FILE } from './log-folder.js';
+import { LOG_FILE, logsOf } from './log-folder.js';
 
 /** Stands for the root of the client's file system. It is not hidden: globs and web servers skip all below such a folder. */
 export const MIRROR_FOLDER = 'mete-mirror';
@@ -21,7 +21,8 @@ export function enterWorkingFolder(sandbox: string, path: string): void {
   const names = readdirSync(sandbox, 'buffer').map(nameOf);
   mkdirSync(join(sandbox, folder), { recursive: true });
 
-  for (const name of names.filter((one) => !LOG_FILE.test(one) && !one.startsWith('.mete-'))) {
+  const isLog = (name: string): boolean => LOG_FILE.test(name) && !existsSync(logsOf(sandbox));
+  for (const name of names.filter((one) => !isLog(one) && !one.startsWith('.mete-'))) {
     renameSync(pathOf(join(sandbox, name)), pathOf(join(sandbox, folder, name)));
     symlinkSync(pathOf(join(folder, name)), pathOf(join(sandbox, name)));
   }

@@ -40,7 +40,7 @@ const POSITIVE_DURATION = { allOf: [DURATION, { pattern: '[1-9]' }] };
 const PORT_NUMBERS = values(range(1, 65_535));
 const VARIABLE_NAMES = { propertyNames: { pattern: '^[^=\\u0000]+$' } };
 const ALTERNATIVES = values({ pattern: '^[^,]*[^,\\s][^,]*(?:,[^,]*[^,\\s][^,]*)*$' });
-const SANDBOX_PATH = { maxLength: 255, pattern: '^(?!std(?:out|err)(?:/|$))(?!(?:.*/)?\\.{0,2}(?:/|$))' };
+const SANDBOX_PATH = { maxLength: 255, pattern: '^(?!(?:.*/)?\\.{0,2}(?:/|$))' };
 const IS_SERVICE = is('restart', 'always');
 const IS_GANG = is('gang', true);
 const IS_ON_EVERY_AGENT = is('everyAgent', true);
@@ -51,6 +51,7 @@ export const DEFINITIONS = { duration: text(durationPattern()) };
 export const FILE_RULE: Rule = {
   oneOf: [{ required: ['text'] }, { required: ['base64'] }, hasAny('url', 'digest')],
   anyOf: [fields({ name: SANDBOX_PATH }), { allOf: [is('name', '.'), hasAny('digest')] }],
+  not: { allOf: [hasAny('url'), fields({ name: { pattern: '^std(?:out|err)(?:/|$)' } })] },
   ...fields({
     digest: text(DIGEST),
     base64: { pattern: '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$' },

@@ -1,6 +1,6 @@
 /** The limits of the logs and sandboxes of services. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -41,4 +41,20 @@ test('an instance of a service keeps its last ten sandboxes; other jobs keep all
   ]);
   end('web.0', 12);
   assert.deepEqual(findSurplus(), [{ sandbox: 'web.0.2/runs/2', tree: 'web.0.2' }]);
+});
+
+test('a file of the task with the name of a log is not rotated', async (t) => {
+  const run = mkdtempSync(join(tmpdir(), 'mete-logs-'));
+  t.after(() => rmSync(run, { recursive: true }));
+  const folders = ['sandbox', 'sandbox.mete-logs'].map((name) => join(run, name));
+  for (const folder of folders) {
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'stdout'), 'text');
+  }
+
+  await rotateLogs(folders[0]!, { maxBytes: 2, files: 1 });
+  assert.deepEqual(
+    folders.map((folder) => readFileSync(join(folder, 'stdout'), 'utf8')),
+    ['text', ''],
+  );
 });

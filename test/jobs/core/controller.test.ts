@@ -292,7 +292,7 @@ test('fields that contradict each other or leave the sandbox are rejected with a
     [{ notify: { url: 'ftp://example.org' } }, 'it is not an HTTP URL'],
     [{ files: [{ ...file, name: 'a/../../b' }] }, 'it is not a path in the sandbox'],
     [{ files: [{ ...file, name: '/b' }] }, 'it is not a path in the sandbox'],
-    [{ files: [{ ...file, name: 'stdout' }] }, 'the output of the task'],
+    [{ files: [{ name: 'stdout', url: '/etc/motd' }] }, 'the output of the task'],
     [{ files: [file, { ...file, name: 'a/b' }] }, 'there is another file a'],
     [{ files: [{ name: 'a' }] }, 'it has 0 contents'],
     [{ files: [{ name: 'a', base64: 'a_b' }] }, 'the standard alphabet'],

@@ -1,7 +1,8 @@
 /** `mete files TASK [PATH]`: lists a directory in the sandbox of a task, prints a file, or downloads them. */
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
+import { LOG_FILE, OWN_SUFFIX } from '../../../containers/sandbox/log-folder.js';
 import { REMOVAL_MARK } from '../../../protocol/file-store.js';
 import type { FileJson, TaskJson } from '../../../protocol/master-responses.js';
 import { indexOf } from '../../columns/jobs.js';
@@ -36,6 +37,17 @@ function removalNotice(tasks: string): string {
   return `mete: to save space, the sent files that were not changed are gone from ${tasks}; results stay`;
 }
 
+/** If `path` is a log: the names under which files of the task may show that it hides. */
+async function ownNamesBehind(files: AgentFiles, sandbox: string, path: string): Promise<string[]> {
+  const log = posix.normalize(`./${path}`);
+  const listed = LOG_FILE.test(log) ? ((await files.list(sandbox)) ?? []) : [];
+  return listed.map((entry) => posix.basename(entry.path)).filter((name) => name.startsWith(log + OWN_SUFFIX));
+}
+
+function logNotice(path: string, ownNames: readonly string[]): string {
+  return printableCell(`mete: ${path} is the log; the task's own files are ${ownNames.join(', ')}`);
+}
+
 /** Each index of a job with several gets a directory of its own. A task whose files are missing stops no other. */
 async function downloadAll(
   { tasks, count }: Runs,
@@ -49,6 +61,7 @@ async function downloadAll(
   const isArray = (count ?? 1) > 1;
   const queue = tasks.values();
   const report = new DownloadReport(context.err);
+  const ownNames = new Set<string>();
   let cleared = 0;
   let done = 0;
   const work = async (): Promise<void> => {
@@ -60,7 +73,10 @@ async function downloadAll(
         if (await hasLostSentFiles(files, directory)) cleared++;
 
         const transfer = { files, report, hasLostSentFiles: () => hasLostSentFiles(files, directory) };
-        await download(transfer, directory, path, isArray ? join(to, String(indexOf(task))) : to);
+        const target = isArray ? join(to, String(indexOf(task))) : to;
+        const own = await ownNamesBehind(files, directory, path);
+        for (const one of [path, ...own]) await download(transfer, directory, one, target);
+        for (const name of own) ownNames.add(name);
         done++;
       } catch (error) {
         if (!isArray || !(error instanceof MeteError) || error.field === '--download') throw error;
@@ -75,6 +91,7 @@ async function downloadAll(
     if (cleared > 0) context.err(removalNotice(counted(cleared, 'task')));
   }
 
+  if (ownNames.size > 0) context.err(logNotice(path, [...ownNames]));
   report.finish(isArray ? ` of ${done} of ${count} instances` : '');
   return done < (count ?? 1) || !report.isComplete ? ExitCode.OUTPUT_LOST : ExitCode.OK;
 }
@@ -116,6 +133,8 @@ async function showPath(
   const wanted = [directory, ...(path ?? '').split('/').filter((part) => part !== '')].join('/');
   // An empty listing may be an empty directory or a file.
   if (path !== undefined && (await files.size(wanted)) !== null) {
+    const own = await ownNamesBehind(files, directory, path);
+    if (own.length > 0) context.err(logNotice(path, own));
     return files.read(wanted, { from: 0 }, (bytes) => {
       context.write(bytes);
       return context.drained?.();

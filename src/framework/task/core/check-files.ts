@@ -5,7 +5,7 @@ import type { JobFile, TaskSpec } from '../../../protocol/messages/task-spec.js'
 
 const MAX_FILES = 100;
 const MAX_NAME = 255;
-/** The agent writes the output of the task there. */
+/** The agent writes the output of the task there, unless the task has sent files. */
 const RESERVED: ReadonlySet<string> = new Set(['stdout', 'stderr']);
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
@@ -14,12 +14,10 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 function nameFault(field: string, value: string): ErrorDetail | null {
   const parts = value.split('/');
   const isOdd = (part: string): boolean => ['', '.', '..'].includes(part) || /[\p{Cc}\p{Surrogate}]/u.test(part);
-  if (value.length > MAX_NAME || parts.some(isOdd)) {
-    const hint = `write a relative path of at most ${MAX_NAME} characters without . and .., such as bin/run.sh`;
-    return { field, value, reason: 'it is not a path in the sandbox', hint };
-  }
-  const hint = 'use another name';
-  return RESERVED.has(parts[0]!) ? { field, value, reason: 'the output of the task has this name', hint } : null;
+  if (value.length <= MAX_NAME && !parts.some(isOdd)) return null;
+
+  const hint = `write a relative path of at most ${MAX_NAME} characters without . and .., such as bin/run.sh`;
+  return { field, value, reason: 'it is not a path in the sandbox', hint };
 }
 
 function contentFault(field: string, { name, text, base64, url, digest }: JobFile): ErrorDetail | null {
@@ -30,6 +28,9 @@ function contentFault(field: string, { name, text, base64, url, digest }: JobFil
   if (text !== undefined && LONE_SURROGATE.test(text)) return fault('its `text` is not Unicode', 'use `base64`');
   if (base64 !== undefined && (base64.length % 4 !== 0 || !BASE64.test(base64))) {
     return fault('its `base64` is invalid', 'use the standard alphabet with padding, without line breaks');
+  }
+  if (url !== undefined && RESERVED.has(name.split('/')[0]!)) {
+    return fault('the output of the task has this name', 'use another name');
   }
   if (url === undefined || /^(?:\/|file:\/\/\/|https?:\/\/\S+$)/.test(url)) return null;
   return fault('its `url` is not supported', 'use an absolute path, or file://, http:// or https://');

@@ -14,7 +14,7 @@ import { TreeWalk, type WalkOptions } from './tree-walk.js';
 export const INPUT_FILE = '.stdin';
 
 /** The sandbox has files of its own with these names. */
-export const RESERVED_NAMES: readonly string[] = ['stdout', 'stderr', INPUT_FILE, CONTENT_ARCHIVE, PACKAGES_FOLDER];
+export const RESERVED_NAMES: readonly string[] = [INPUT_FILE, CONTENT_ARCHIVE, PACKAGES_FOLDER];
 
 /** A path that the user has given. */
 export interface FileSource {

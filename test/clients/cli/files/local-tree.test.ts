@@ -106,7 +106,7 @@ test('what has no data is skipped and named, unless it is ignored; a named path 
 
 test('a file or folder that cannot be sent is an error, unless it is ignored', (t) => {
   const base = temporaryFolder(t);
-  write(base, { 'app/a': '', 'app/closed/b': '', 'logs/stdout': '' });
+  write(base, { 'app/a': '', 'app/closed/b': '', 'logs/.stdin': '' });
   fs.chmodSync(base, 0o755);
   fs.chmodSync(join(base, 'app/closed'), 0);
   const namesWith = (ignored: string): string[] => {
@@ -122,7 +122,7 @@ test('a file or folder that cannot be sent is an error, unless it is ignored', (
 
   assert.throws(() => namesWith(''), /app\/closed": it cannot be read: EACCES.*\.meteignore/);
   assert.deepEqual(namesWith('closed/'), ['app', 'app/a']);
-  assert.throws(() => treeOf(join(base, 'logs'), '.'), /the sandbox has another file called stdout/);
+  assert.throws(() => treeOf(join(base, 'logs'), '.'), /the sandbox has another file called \.stdin/);
   fs.chmodSync(join(base, 'app/closed'), 0o755);
 });
 
@@ -192,10 +192,10 @@ test('.git and what .meteignore names are left out, unless the user names it; .g
 
 test('names that collide are errors of the flag', (t) => {
   const folder = temporaryFolder(t);
-  write(folder, { 'a/x': '', 'b/x': '', 'c/stdout': '' });
+  write(folder, { 'a/x': '', 'b/x': '', 'c/.stdin': '' });
 
   assert.throws(() => treeOf(join(folder, 'a'), 'x', '../b/x'), { field: '--file', reason: /another file called x/ });
-  assert.throws(() => treeOf(join(folder, 'c'), 'stdout'), { reason: /another file called stdout/ });
+  assert.throws(() => treeOf(join(folder, 'c'), '.stdin'), { reason: /another file called \.stdin/ });
 });
 
 test('the digest that jobs compare depends on names, modes and bytes, not on the place or time', async (t) => {

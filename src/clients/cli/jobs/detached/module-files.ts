@@ -11,6 +11,7 @@ import { noSandbox, openSandbox } from '../../tasks/sandbox.js';
 import { findRuns } from '../../tasks/task-runs.js';
 import { pathBelow } from '../../../../framework/task/shell/ignore-rules.js';
 import { type LocalFiles, localFiles, packed, withFiles } from '../files/local-files.js';
+import { LOG_FILE } from '../../../../containers/sandbox/log-folder.js';
 import { nameInSandbox, RESERVED_NAMES } from '../../../../framework/task/shell/local-tree.js';
 import type { JobView } from '../managed/requests.js';
 import type { JobClient } from '../managed/submit.js';
@@ -88,7 +89,7 @@ export async function carriedFiles(
 /** Where a driver writes the file of `--out`. */
 export function outInSandbox(out: string): string {
   const name = nameInSandbox(out);
-  return RESERVED_NAMES.includes(name) ? `out/${name}` : name;
+  return RESERVED_NAMES.includes(name) || LOG_FILE.test(name) ? `out/${name}` : name;
 }
 
 /** Copies the `--out` file of a job that has succeeded to this machine. Throws MeteError. */
