@@ -298,6 +298,14 @@ test('a caller without a home directory runs functions', { skip }, async () => {
   assert.equal(await program(writeWork('homeless', "return fs.existsSync('data');"), body), true);
 });
 
+test('a sent file with the name of a log is listed', { skip }, async (t) => {
+  project.write({ stdout: 'mine' });
+  t.after(() => rmSync(join(project.directory, 'stdout')));
+
+  const file = writeWork('log-name', "return [fs.readdirSync('.').includes('stdout'), read('stdout')];");
+  assert.deepEqual(await program(file, "return call(0, { files: ['stdout'] });"), [true, 'mine']);
+});
+
 test('a call does without what is ignored, and lists none of the files of mete', { skip }, async () => {
   const file = writeWork(
     'ignored',

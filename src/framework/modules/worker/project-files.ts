@@ -15,7 +15,7 @@ import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
 import { MIB } from '../../../base/size.js';
-import { LOG_FILE } from '../../../containers/sandbox/log-folder.js';
+import { LOG_FILE, logsOf } from '../../../containers/sandbox/log-folder.js';
 import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
 import { isBelow } from './link-trees.js';
 import { type Place, ProjectPlaces, statOf } from './project-places.js';
@@ -213,7 +213,9 @@ export class ProjectFiles {
     }
 
     const isOfMete = (name: string): boolean =>
-      name.startsWith('.mete-') || name === MIRROR_FOLDER || LOG_FILE.test(name);
+      name.startsWith('.mete-') ||
+      name === MIRROR_FOLDER ||
+      (LOG_FILE.test(name) && !fs.existsSync(logsOf(this.settings.sandbox)));
     if (isTop || sent === this.settings.workingDirectory) {
       for (const name of all.keys()) if (isOfMete(name)) all.delete(name);
     }
