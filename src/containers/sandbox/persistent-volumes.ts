@@ -79,8 +79,9 @@ export function openVolumes(
     mkdirSync(path, { recursive: true, mode: 0o750 });
     const { uid: owner } = statSync(path);
     if (owner !== uid && (!isShared || owner === process.getuid?.())) {
-      // Root needs no ownership, and its files stay its own.
-      if (owner !== 0 && uid !== 0 && mode === 'RW') changeOwnerBelow(path, owner, { uid, gid });
+      // Root needs no ownership. It keeps what another task may still use, and a MOUNT disk may have the operator's files.
+      const isKept = owner === 0 && (isShared || resource.shared !== undefined || path === disk);
+      if (!isKept && uid !== 0 && mode === 'RW') changeOwnerBelow(path, owner, { uid, gid });
       chownSync(path, uid, gid);
       // The former owner is no longer admitted.
       if (path !== disk) guardShared(disk, dirname(path));
