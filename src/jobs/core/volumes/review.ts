@@ -11,7 +11,7 @@ import { volumeIdsIn } from '../../../resources/task-resources.js';
 import type { ControllerEffects } from '../events.js';
 import { notify } from '../notify.js';
 import { isLost } from '../policies.js';
-import { foundTasks, isChangedSince } from '../restore/findings.js';
+import { type FoundTask, foundTasks, isChangedSince } from '../restore/findings.js';
 import { isKnownLaunch, stampIn } from '../restore/task-stamp.js';
 import { mayAdopt } from '../restore/unadopted.js';
 import { amend, type ControllerState, type Job, roleOf } from '../state.js';
@@ -39,11 +39,27 @@ export function mayTake(state: ControllerState, { report, role }: NamedVolume): 
   return report !== null && mayAdopt(state, { principal: report.principal, role });
 }
 
-/** The volumes of the running tasks that a job may yet adopt. */
-function mountedByLostTasks({ findings }: ControllerState, name: string): string[] {
+/** The running tasks that a job may yet adopt. */
+function lostTasks({ findings }: ControllerState, name: string): FoundTask['task'][] {
   const tasks = findings === null ? [] : foundTasks(findings, name).filter(({ isKnown }) => !isKnown);
-  const running = tasks.filter(({ task }) => !isTerminal(task.state) && !findings!.decided.has(task.id));
-  return running.flatMap(({ task }) => volumeIdsIn(task.resources));
+  return tasks.map(({ task }) => task).filter(({ id, state }) => !isTerminal(state) && !findings!.decided.has(id));
+}
+
+/**
+ * Releases until 0.7.0 recorded no outdated volumes. If their task still runs, the job has left the idle volumes that
+ * the same agent has from them, as in the migration of a registry. Another agent proves nothing: the job may have moved
+ * there while this one was cut off.
+ */
+function leftByFormerRelease(state: ControllerState, job: Job, volume: NamedVolume, all: readonly NamedVolume[]) {
+  const isServing = lostTasks(state, job.stored.spec.name).some(
+    (task) =>
+      task.state === 'TASK_RUNNING' &&
+      stampIn(task.extras.labels).leadership === null &&
+      volumeIdsIn(task.resources).includes(volume.id),
+  );
+  const isLeft = ({ id, agentId, report }: NamedVolume): boolean =>
+    agentId === volume.agentId && report?.use === undefined && !state.volumes.isMounted(agentId, id);
+  return isServing ? all.filter(isLeft).map(({ id }) => id) : [];
 }
 
 /** The candidates that no other one has outdated. If users have chosen back and forth, nothing decides. */
@@ -57,9 +73,10 @@ function latestOf(candidates: readonly NamedVolume[], outdatedByJob: readonly st
 function take(state: ControllerState, job: Job, volume: NamedVolume, candidates: readonly NamedVolume[]): void {
   const { stored } = job;
   const { use } = volume.report!;
-  const latest = latestOf(candidates, stored.outdatedVolumes ?? []);
+  const left = candidates.length === 1 ? [] : leftByFormerRelease(state, job, volume, candidates);
+  const latest = latestOf(candidates, [...(stored.outdatedVolumes ?? []), ...left]);
   const isLatest = (id: string): boolean => id === volume.id || latest.some((one) => one.id === id);
-  const outdated = withOutdated(stored, outdatedIn(use?.labels)) ?? [];
+  const outdated = withOutdated(stored, [...outdatedIn(use?.labels), ...left]) ?? [];
   const others = outdated.filter((id) => !isLatest(id));
   amend(state, job, { outdatedVolumes: others.length === 0 ? undefined : others });
 
@@ -80,7 +97,7 @@ function takeKept(state: ControllerState, job: Job, named: readonly NamedVolume[
   const { spec, volumes = [] } = job.stored;
   const recorded = new Set(volumes.map(({ index }) => index));
   const kept = named.filter(({ index }) => !recorded.has(index));
-  const mounted = kept.length === 0 ? [] : mountedByLostTasks(state, spec.name);
+  const mounted = kept.length === 0 ? [] : lostTasks(state, spec.name).flatMap((task) => volumeIdsIn(task.resources));
 
   let obstacle = '';
   for (const index of new Set(kept.map((one) => one.index))) {
