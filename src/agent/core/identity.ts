@@ -97,7 +97,7 @@ function logWait({ info, identity }: AgentState, message: MessageOf<'AGENT_CONFL
     clusterOfMaster: message.clusterId,
     hint:
       `check --master; ${resolve} current --force clears the agent, and leaves its data on disk; ` +
-      `--keep ${info.hostname} brings it in with its tasks and volumes`,
+      `--keep ${info.hostname} brings it in with its tasks and volumes; add --take-cluster-id if the master was rebuilt`,
   });
 }
 

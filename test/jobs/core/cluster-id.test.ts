@@ -152,6 +152,27 @@ test('if the agents of a new registry disagree, an operator chooses the id', () 
   assert.equal(storedId(on), id);
 });
 
+test('a rebuilt master whose new machine has begun to work starts no database empty beside that of a refused agent', () => {
+  const on = new Machines().withDatabase();
+  const [id, database] = [storedId(on), on.listed('web')];
+  on.network.cut('a1', 'master');
+  loseRegistry(on);
+  on.cluster.addAgent('new', 'cpus:8;mem:4096;disk:1000');
+  on.advance(5000);
+  on.create({ name: 'first' });
+  on.advance(SETTLE_MS);
+  on.network.healAll();
+  on.advance(SETTLE_MS);
+
+  const spec = { name: 'web', command: 'x', role: 'db', volume: { path: 'data', size: '10MB' } };
+  assert.match(on.call({ type: 'APPLY', spec }).message, /its data may be on a1, .* an operator must decide/);
+
+  resolve(on, 'a1', { takesClusterId: true });
+  resolve(on, 'new');
+  assert.deepEqual([storedId(on), on.agent('new').identity.clusterId], [id, id]);
+  assert.deepEqual([on.listed('web'), on.listed('first').length], [database, 1]);
+});
+
 test('a registry and agents from before cluster ids get the same id whenever they are upgraded', () => {
   const on = new Machines().withDatabase();
   const { masters } = on.cluster;

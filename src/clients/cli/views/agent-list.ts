@@ -31,7 +31,10 @@ export function conflictNotes({ conflicts = [] }: AgentListJson): string[] {
     if (cluster === undefined) {
       return `${machine} has another copy of an agent's work directory; keep this copy, or the agent's:\n  ${keep}\n  ${command} current`;
     }
-    return `${machine} has tasks or volumes of another cluster; bring them in, or clear the agent:\n  ${keep}\n  ${command} current --force`;
+    return (
+      `${machine} has tasks or volumes of another cluster; bring them in, or clear the agent:\n  ${keep}\n  ${command} current --force\n` +
+      `if this master was rebuilt, and that cluster is its former one, take its id instead:\n  ${keep} --take-cluster-id`
+    );
   });
 }
 

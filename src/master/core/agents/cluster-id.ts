@@ -64,9 +64,10 @@ export function otherClusterOf({ cluster }: MasterState, { clusterId = '' }: Reg
   return clusterId === '' || clusterId === cluster.id ? undefined : clusterId;
 }
 
-/** The waiting machines that may be the true members, since the id is only that of the agent that came first. */
-export function dissentersIn({ cluster, claimants }: MasterState): Claimant[] {
-  return cluster.source === 'agent' ? conflictsIn(claimants).filter((one) => one.otherCluster !== undefined) : [];
+/** The waiting machines that may be the true members, since the agent that came first has decided the id. */
+export function dissentersIn({ cluster: { source }, claimants }: MasterState): Claimant[] {
+  const isOpen = source === 'agent' || source === 'new';
+  return isOpen ? conflictsIn(claimants).filter((one) => one.otherCluster !== undefined) : [];
 }
 
 /** The field of a response that tells an agent the id. */

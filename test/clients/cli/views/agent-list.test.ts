@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printTable } from '../../../../src/clients/cli/table.js';
-import { agentRows, agentTable } from '../../../../src/clients/cli/views/agent-list.js';
+import { agentRows, agentTable, conflictNotes } from '../../../../src/clients/cli/views/agent-list.js';
 import { agentJson } from '../../../builders.js';
 
 const AGENT = agentJson('M-S0', {
@@ -61,4 +61,12 @@ test('the version of each agent is shown', () => {
   const { columns, rows } = agentTable({ slaves }, 80);
   assert.deepEqual([columns[3], ...rows.map((row) => row[3])], ['VERSION', 'older', '0.2.0']);
   assert.equal(agentTable({ slaves: slaves.slice(1) }, 80).rows[0]![3], '0.2.0', 'also if all have the same');
+});
+
+test('the note on an agent of another cluster has the command for a rebuilt master', () => {
+  const conflicts = [{ id: 'M-S4', hostname: 'd', ip: '10.0.0.4', port: 5051, other_cluster: 'M' }];
+  assert.match(
+    conflictNotes({ slaves: [], conflicts })[0]!,
+    /was rebuilt.*\n {2}mete agent resolve M-S4 --keep 10\.0\.0\.4:5051 --take-cluster-id$/,
+  );
 });
