@@ -1,7 +1,7 @@
 /** The program as used by people and scripts: tables, JSON, HTTP, exit codes, interrupts, clusters for one job. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
@@ -265,6 +265,51 @@ test('a cluster starts again in its work directory, also with a larger share of 
       await endOf(up, 'mete up');
     }
     assert.equal(ids.size, 1);
+  } finally {
+    await ownGround.close();
+  }
+});
+
+test('a cluster in a copied work directory, and the job that has a volume there, name the command that confirms it', async () => {
+  const ownGround = await openGround();
+  const start = async (workDir: string) => {
+    const up = ownGround.start([
+      'up',
+      '--port',
+      '0',
+      '--transport',
+      KIND.transport,
+      '--agents',
+      '1',
+      '--work-dir',
+      workDir,
+    ]);
+    const address = () => /^mete master on http:\/\/([\d.:]+)/m.exec(up.output.stdout)?.[1];
+    const master = await waitFor('the cluster to be up', address, () => up.output);
+    return { up, mete: (...words: string[]) => ownGround.succeed([...words, '--master', master]) };
+  };
+  try {
+    const db = { name: 'db', command: 'exec sleep 600', restart: 'always', role: 'db', shutdownDelay: '0s' };
+    writeFileSync(
+      join(ownGround.directory, 'db.json'),
+      JSON.stringify({ ...db, volume: { path: 'data', size: '1MB' } }),
+    );
+    const first = await start('first');
+    await first.mete('apply', '--yes', 'db.json');
+    await waitFor('the database', async () => (await first.mete('jobs')).includes('1/1 running'));
+    first.up.child.kill('SIGINT');
+    await endOf(first.up, 'mete up');
+    assert.doesNotMatch(first.up.output.stderr, /resolve/);
+
+    execFileSync('cp', ['-a', 'first', 'copy'], { cwd: ownGround.directory });
+    const { up, mete } = await start('copy');
+    const command = /mete agent resolve \S+ --keep 127\.0\.0\.1:\d+/;
+    await waitFor(
+      'the note',
+      () => command.test(up.output.stderr),
+      () => up.output,
+    );
+    assert.match(await mete('jobs'), command);
   } finally {
     await ownGround.close();
   }

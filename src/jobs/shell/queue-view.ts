@@ -215,9 +215,15 @@ export class QueueView {
   }
 
   private unreachableText({ state, job }: FoundJob): string {
-    const stranded = job.stored.volumes?.find(
-      ({ index, agentId }) => job.instances.get(index)?.phase === 'ready' && this.master.unreachableAgents.has(agentId),
-    );
+    const { agents, claimants, unreachableAgents } = this.master;
+    const stranded = job.stored.volumes?.find(({ index, agentId }) => {
+      const instance = job.instances.get(index);
+      if (instance === undefined || agents.get(agentId)?.link != null) return false;
+
+      // An agent that has returned as a copy waits for an operator, while its last task still counts as running.
+      const isClaimed = claimantsOf(claimants, agentId, 'refused').length > 0;
+      return instance.phase === 'ready' ? isClaimed || unreachableAgents.has(agentId) : isClaimed && hasTask(instance);
+    });
     if (stranded !== undefined) return this.awaitedAgentText(job, stranded.index, stranded.agentId);
     if (job.counts.unreachable + job.counts.stopping === 0) return '';
 

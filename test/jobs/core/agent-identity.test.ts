@@ -6,6 +6,7 @@ import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
 import { Machines, SETTLE_MS } from './machines.js';
+import { shown } from './queue-views.js';
 
 for (const awayMs of [0, 60_000]) {
   test(`[C15] id and volume follow the work directory to another name and size after ${awayMs} ms`, () => {
@@ -205,4 +206,18 @@ test('through crashes at any moment, the original keeps its id, and a refused co
     on.expect(['a1'], ['clone']);
   });
   await fc.assert(property, { numRuns: seedCount(40) });
+});
+
+test('a job names the copy that claims its agent as soon as that agent has no connection', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'copy');
+  on.advance(SETTLE_MS);
+  on.boot('copy');
+  assert.equal(shown(on, 'web').message, '');
+
+  on.powerOff('a1');
+  on.advance(100);
+  const { running, message } = shown(on, 'web');
+  assert.equal(running, 1, 'the master has not given up its task yet');
+  assert.match(message, /waits for its agent a1, which a copy of its disk on copy claims .* mete agent resolve/);
 });

@@ -2,24 +2,30 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
 import { counted } from '../../../base/counted.js';
+import { defined } from '../../../base/defined.js';
 import { LOCAL_OPERATOR } from '../../../base/local-peer.js';
 import { flagOf } from '../../../platform/settings/setting.js';
 import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
 import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
+import type { AgentListJson } from '../../../protocol/master-responses.js';
 import { parseResources } from '../../../resources/parse-text.js';
 import { printLot } from '../../../resources/print-text.js';
 import { countRanges, type Ranges } from '../../../resources/ranges.js';
 import type { Resources } from '../../../resources/resources.js';
-import { type LocalCluster, startLocalCluster } from '../../../daemon/local-cluster.js';
+import { type LocalCluster, ownEnvironment, startLocalCluster } from '../../../daemon/local-cluster.js';
 import { type Daemon, serve, urlOf } from '../../../daemon/lifecycle.js';
+import { clientOf } from '../client-flags.js';
 import { configOf } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { cancellable } from '../interrupts.js';
+import { conflictNotes } from '../views/agent-list.js';
 
 const FIRST_PORT = 31_000;
 const PORTS = 1000;
+const POLL_MS = 250;
 
 /**
  * The resources of one of `agents` agents: an equal share of cpus, memory and disk, and its own ports. An agent has at
@@ -145,6 +151,21 @@ export async function startCluster(
   });
 }
 
+/** Names the agents that wait for an operator, as those in a copied directory do, once all have reached the master. */
+async function reportConflicts(master: string, config: UpConfiguration, context: CommandContext, signal: AbortSignal) {
+  const { agents, tlsCa, tlsCert, tlsKey, tlsVerify } = config;
+  const own = { ...context, environment: ownEnvironment(context.environment) };
+  const request = clientOf({ master, ...defined({ tlsCa, tlsCert, tlsKey, tlsVerify }) }, own, '--master', signal);
+  for (;;) {
+    await sleep(POLL_MS, undefined, { signal });
+    const lists = (await request('/slaves')) as AgentListJson;
+    if (lists.slaves.length + (lists.conflicts?.length ?? 0) < agents) continue;
+
+    for (const note of conflictNotes(lists)) context.err(`mete: ${note}`);
+    return;
+  }
+}
+
 /** Starts the cluster, prints its address, and runs it until it is stopped. Returns the exit code. */
 export async function serveCluster(config: UpConfiguration, context: CommandContext): Promise<number> {
   const { out } = context;
@@ -158,5 +179,8 @@ export async function serveCluster(config: UpConfiguration, context: CommandCont
     out(`mete master on ${url}, ${counted(config.agents, 'agent')}; logs and sandboxes in ${cluster.workDir}`);
     out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
   };
-  return serve(daemon, announce, out);
+  const stop = new AbortController();
+  // The cluster also runs if this command may not list its agents.
+  if (config.workDir !== undefined) reportConflicts(urlOf(daemon), config, context, stop.signal).catch(() => {});
+  return serve(daemon, announce, out).finally(() => stop.abort());
 }
