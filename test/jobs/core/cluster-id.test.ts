@@ -173,6 +173,17 @@ test('a rebuilt master whose new machine has begun to work starts no database em
   assert.deepEqual([on.listed('web'), on.listed('first').length], [database, 1]);
 });
 
+test('a waiting agent of another cluster does not keep a job from its kept volume', () => {
+  const on = new Machines().withDatabase();
+  addStranger(on, true);
+  on.boot('stranger');
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(SETTLE_MS);
+  assert.equal(on.call({ type: 'REMOVE', name: 'web', volumes: true }).status, 200);
+
+  on.withDatabase().expect(['a1'], ['stranger']);
+});
+
 test('a registry and agents from before cluster ids get the same id whenever they are upgraded', () => {
   const on = new Machines().withDatabase();
   const { masters } = on.cluster;

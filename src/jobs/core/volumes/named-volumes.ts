@@ -103,7 +103,8 @@ export function watchVolumes(master: MasterState): NamedVolumes {
     names: () => [...current().keys()],
     hasReported: (agentId) => master.agents.has(agentId),
     dissenterOf: (name) =>
-      dissentersIn(master).find(({ volumes }) => volumes.some((id) => ownerIn(id)?.name === name))?.hostname,
+      dissentersIn(master, current().has(name)).find(({ volumes }) => volumes.some((id) => ownerIn(id)?.name === name))
+        ?.hostname,
     isMounted: (agentId, id) =>
       [...(master.agents.get(agentId)?.tasks ?? [])].some(
         ({ state, resources }) => !isTerminal(state) && volumeIdsIn(resources).includes(id),

@@ -64,9 +64,12 @@ export function otherClusterOf({ cluster }: MasterState, { clusterId = '' }: Reg
   return clusterId === '' || clusterId === cluster.id ? undefined : clusterId;
 }
 
-/** The waiting machines that may be the true members, since the agent that came first has decided the id. */
-export function dissentersIn({ cluster: { source }, claimants }: MasterState): Claimant[] {
-  const isOpen = source === 'agent' || source === 'new';
+/**
+ * The waiting machines that may be the true members, since the agent that came first has decided the id. `hasVolume`:
+ * the job in question has a volume here. Under an id that this master has made, that volume cannot be a foreign one.
+ */
+export function dissentersIn({ cluster: { source }, claimants }: MasterState, hasVolume: boolean): Claimant[] {
+  const isOpen = source === 'agent' || (source === 'new' && !hasVolume);
   return isOpen ? conflictsIn(claimants).filter((one) => one.otherCluster !== undefined) : [];
 }
 
