@@ -101,7 +101,10 @@ describe('members', { skip: SECURED.missing }, () => {
   test("an agent that cannot switch users runs only operators' work, and mete why says that", async () => {
     const service = { ...SMALL, command: 'id -u; exec sleep 600', restart: 'always', env: { KEY: 'k-4711' } };
     assert.match(await request('ann', '/jobs/pay', service), /cannot switch users run only operators' work/);
-    assert.match((await mete('ann', 'why', 'pay')).stdout.replace(/\s+/g, ' '), /run only operators' work/);
+    assert.match(
+      (await mete('ann', 'why', 'pay')).stdout.replace(/\s+/g, ' '),
+      /run only operators' work.*as root.*--operators/,
+    );
     assert.equal((await mete('ops', 'run', '--cpus', '0.1', '--', 'id', '-u')).stdout, '0\n');
     assert.ok(!isRunning(await jobWhen('pay', () => true)));
 

@@ -10,6 +10,9 @@ export const CONFINING = { name: 'mete.confines', type: 'TEXT', text: 'true' } a
 
 export const UNCONFINED_TEXT = "agents that cannot switch users run only operators' work";
 
+/** The ways out for work that only such agents could run. */
+export const UNCONFINED_HINT = "run an agent as root, or add the principal to the master's --operators";
+
 type Attributes = NonNullable<AgentInfo['attributes']>;
 
 const ALONE: Attributes = [CONFINING];

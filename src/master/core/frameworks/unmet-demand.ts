@@ -5,7 +5,7 @@
  */
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
-import { UNCONFINED_TEXT } from '../../../protocol/messages/confining-attribute.js';
+import { UNCONFINED_HINT, UNCONFINED_TEXT } from '../../../protocol/messages/confining-attribute.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { modelKey } from '../../../resources/devices.js';
 import { standardNameFor } from '../../../resources/usual-names.js';
@@ -121,7 +121,7 @@ function exclusionText(request: DemandRequest, { agents }: MasterState, framewor
   const unconfined = isConfined(framework, request)
     ? [...agents.values()].filter(({ confines }) => !confines).length
     : 0;
-  if (unconfined === agents.size) return `needs an agent that runs as root: ${UNCONFINED_TEXT}`;
+  if (unconfined === agents.size) return `needs an agent that runs as root: ${UNCONFINED_TEXT} (${UNCONFINED_HINT})`;
   return unconfined === 0 ? text : `${text} (${UNCONFINED_TEXT})`;
 }
 

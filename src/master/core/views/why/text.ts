@@ -1,7 +1,7 @@
 /** Builds the sentences of explanations. User-supplied names are not escaped; the output code must escape them. */
 import { counted } from '../../../../base/counted.js';
 import { timeBetween } from '../../../../base/duration.js';
-import { UNCONFINED_TEXT } from '../../../../protocol/messages/confining-attribute.js';
+import { UNCONFINED_HINT, UNCONFINED_TEXT } from '../../../../protocol/messages/confining-attribute.js';
 import { fromMilli } from '../../../../resources/amount.js';
 import { topLevelRole } from '../../../../resources/role-name.js';
 import type { Framework } from '../../state.js';
@@ -134,7 +134,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
     case 'constraints':
       return `its constraints exclude ${agents}`;
     case 'unconfined':
-      return `${UNCONFINED_TEXT}, which excludes ${agents}`;
+      return `${UNCONFINED_TEXT}, which excludes ${agents} (${UNCONFINED_HINT})`;
     case 'capability':
       return capabilityText(capability, agents, isOne(obstacle) ? 's' : '');
     case 'used':
