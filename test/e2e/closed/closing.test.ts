@@ -28,6 +28,7 @@ test('the steps that close a cluster end no task, and its jobs still restart', {
 
   const refused = await first.run(placed(closed));
   assert.match(refused.stderr, /agents on 10\.77\.0\.2 have not joined.*mete invite --agent.*keep --insecure/);
+  assert.doesNotMatch(refused.stderr, /undefined/);
   assert.notEqual(refused.code, 0);
 
   master = await first.serve(placed(open));

@@ -46,9 +46,9 @@ export async function checkClosing(registrar: MasterRegistrar, closing: Closing)
   const stranded = closing.isClosed ? await strandedHosts(registrar.registry, closing) : [];
   if (stranded.length > 0) {
     const more = stranded.length > MOST_NAMED ? ` and ${stranded.length - MOST_NAMED} more` : '';
-    const reason = `it is of an open cluster, and the agents on ${stranded.slice(0, MOST_NAMED).join(', ')}${more} have not joined`;
+    const reason = `the registry is of an open cluster, and the agents on ${stranded.slice(0, MOST_NAMED).join(', ')}${more} have not joined`;
     const hint = closing.hasAuthority ? WITH_TOKENS : WITH_CERTIFICATES;
-    throw new MeteError('INVALID_ARGUMENT', { field: 'registry', value: undefined, reason, hint });
+    throw new MeteError('INVALID_ARGUMENT', { field: '--insecure', value: false, reason, hint });
   }
   const admission = { wasClosed: closing.isClosed, invitations };
   await new Promise((resolve) => registrar.store([{ type: 'SET_ADMISSION', admission }], resolve));
