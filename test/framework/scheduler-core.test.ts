@@ -103,6 +103,17 @@ test('a subscribed framework ends when its certificate is revoked, and retries a
   assert.ok(rejected(false).timers.has('connect'));
 });
 
+test('a closed cluster ends a new framework, but not one that has subscribed', () => {
+  const facts = { kind: 'PRINCIPAL_REQUIRED', cause: 'closed' } as const;
+  const refuse = (bench: Bench): Bench =>
+    bench.give({ type: 'MasterUnreachable', at: bench.nowMs, reason: '403', facts });
+
+  assert.deepEqual(refuse(new Bench().give({ type: 'Started', at: 0 })).notices(), ['ERROR']);
+
+  const former = new Bench().subscribe().give({ type: 'LinkClosed', at: 2000, link: 1, reason: 'closed' });
+  assert.ok(refuse(former.fire('connect')).timers.has('connect'));
+});
+
 test('after a disconnect offers are void, and it resubscribes with the same id in both fields', () => {
   const bench = new Bench().subscribe();
   launch(bench);

@@ -46,9 +46,13 @@ export function stepScheduler(state: SchedulerState, event: SchedulerInput, effe
 
 const NOTHING: readonly Notice[] = [];
 
-/** A subscribed framework retries for ever, unless its certificate is revoked. The first connection has a timeout. */
+/**
+ * A subscribed framework retries for ever, unless its certificate is revoked. The first connection has a timeout, which
+ * it does not await if the cluster is closed to it.
+ */
 function unreachable(state: SchedulerState, reason: string, facts: ErrorFacts, effects: Effects): readonly Notice[] {
-  if (facts.isRevoked !== true || state.frameworkId === null) return disconnect(state, reason, effects, facts);
+  const isFinal = state.frameworkId === null ? facts.kind === 'PRINCIPAL_REQUIRED' : facts.isRevoked === true;
+  if (!isFinal) return disconnect(state, reason, effects, facts);
 
   const message = facts.cause ?? reason;
   stop(state, true, message, effects);
