@@ -161,7 +161,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
 
   // Several instances of a gang of `mete run` may share a node.
   const allHosts = run === undefined ? [] : instances.flatMap(({ host }) => host ?? []);
-  const hosts = job.gang && job.labels['slurm.nodes'] === undefined ? [...new Set(allHosts)] : allHosts;
+  const hosts = job.gang && job.labels['slurm.partition'] === undefined ? [...new Set(allHosts)] : allHosts;
   const nodes = nodesOf(job, run !== undefined);
   const sizes = run?.resources === undefined ? [requestedBy(job, nodes)] : instances.map((one) => one.resources ?? {});
   return {

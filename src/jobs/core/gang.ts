@@ -199,18 +199,20 @@ function sizeVariables({ tasks }: JobSpec, ranks: readonly Rank[]): Record<strin
 export function gangVariables({ stored }: Job, ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
-  const hosts = [...new Set(ranks.map(({ offer }) => offer.hostname))].join(',');
+  const hostsOfAgents = [...new Map(ranks.map(({ offer }) => [offer.agentId, offer.hostname])).values()];
   // The command starts the processes itself, so their ranks are not those of the instances.
   if (stored.spec.firstOnly === true) {
     const sizes = layoutOf(stored.spec) === null ? {} : sizeVariables(stored.spec, ranks);
     const variables = {
       ...(stored.spec.tasks === undefined ? { METE_PEERS: peers } : {}),
-      METE_HOSTS: hosts,
+      // Agents may share a hostname, as those of `mete up` do, and each of them is a node with a size of its own.
+      METE_HOSTS: hostsOfAgents.join(','),
       ...sizes,
     };
     return () => variables;
   }
 
+  const hosts = [...new Set(hostsOfAgents)].join(',');
   const size = String(ranks.length);
   const host = ranks[0]!.offer.hostname;
   const port = String(portOf(ranks[0]!));
