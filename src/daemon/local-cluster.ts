@@ -48,7 +48,9 @@ export function hasCredentials(environment: Environment): boolean {
 
 /** The environment without what belongs to another cluster: its TLS, its election, and the credential of a client. */
 export function ownEnvironment(environment: Environment): Record<string, string | undefined> {
-  const foreign = hasCredentials(environment) ? /^(METE|MESOS)_ZK$/ : /^(METE|MESOS)_(ZK|CREDENTIAL)$/;
+  const foreign = hasCredentials(environment)
+    ? /^(METE|MESOS)_(ZK|DRIVER_TOKEN)$/
+    : /^(METE|MESOS)_(ZK|DRIVER_TOKEN|CREDENTIAL)$/;
   return Object.fromEntries(Object.entries(withoutTls(environment)).filter(([name]) => !foreign.test(name)));
 }
 

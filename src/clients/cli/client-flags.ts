@@ -5,12 +5,12 @@ import { CLIENT_ACCESS } from '../../daemon/settings/access-settings.js';
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../daemon/settings/config.js';
+import { jobCredential, masterOfJob } from '../../daemon/settings/job-access.js';
 import type { SavedContext } from '../../daemon/settings/saved-contexts.js';
 import type { AgentAccess } from '../../framework/task/shell/agent-reader.js';
 import { credentialOfClient, type PrincipalSecret } from '../../platform/settings/credentials.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../daemon/settings/tls-settings.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
-import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
 import type { CommandContext } from './context.js';
 import { type ChosenContext, chooseContext, hasCredential, withCertificates } from './contexts/choose-cluster.js';
 import { clientFor, type MasterClient } from './master-client.js';
@@ -82,20 +82,30 @@ export function credentialOf(flags: ClientFlags, context: CommandContext): Princ
   return credentialOfClient(config, (text) => warnOnce(context, text));
 }
 
+/** The masters in flags, environment or context. `flagName`: the flag with their address. Throws MeteError. */
+function placeOf(flags: ClientFlags, context: CommandContext, flagName = '--master'): MasterLocator {
+  const { environment } = context;
+  const chosen = contextOf(flags, context);
+  const given = chosen?.master ?? flags.master;
+  const source = given === undefined ? 'METE_MASTER' : chosen === null ? flagName : `context ${chosen.name}`;
+  return MASTERS.read((given ?? environment['METE_MASTER']) || (masterOfJob(environment) ?? DEFAULT_MASTER), source);
+}
+
 /** The certificates in flags, environment or context for a master; null: clear text. Throws MeteError. */
 export function tlsOf(flags: ClientFlags, context: CommandContext, master?: MasterLocator): TlsIdentity | null {
   const { tlsCa, tlsCert, tlsKey, tlsVerify } = flags;
   const given = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, context.environment, undefined);
   const chosen = contextOf(flags, context);
-  const config = chosen === null ? given : withCertificates(given, chosen);
-  const named = chosen?.master ?? flags.master ?? context.environment['METE_MASTER'];
-  const place = master ?? MASTERS.read(named === undefined || named === '' ? DEFAULT_MASTER : named, '--master');
+  const config = chosen === null ? given : withCertificates(given, chosen, context.environment);
+  const place = master ?? placeOf(flags, context);
   return tlsOfClient({ ...config, master: place }, context.environment, (text) => warnOnce(context, text));
 }
 
-/** How a command authenticates with agents. Throws MeteError INVALID_ARGUMENT. */
-export function accessOf(flags: ClientFlags, context: CommandContext): AgentAccess {
-  return { credential: credentialOf(flags, context), tls: tlsOf(flags, context) };
+/** How a command authenticates with the master and its agents. Throws MeteError INVALID_ARGUMENT. */
+export function accessOf(flags: ClientFlags, context: CommandContext, place = placeOf(flags, context)): AgentAccess {
+  const password = credentialOf(flags, context);
+  const tls = tlsOf(flags, context, place);
+  return { credential: password ?? jobCredential(place, tls, context.environment), tls };
 }
 
 /**
@@ -110,15 +120,8 @@ export function clientOf(
   timeoutMs?: number,
 ): MasterClient {
   const chosen = contextOf(flags, context);
-  const credential = credentialOf(flags, context);
   const name = chosen === null ? flagName : `context ${chosen.name}`;
-  const given = chosen?.master ?? flags.master;
-  const source = given === undefined ? 'METE_MASTER' : name;
-  const place = MASTERS.read((given ?? context.environment['METE_MASTER']) || DEFAULT_MASTER, source);
-  const tls = tlsOf(flags, context, place);
-  // A job's token goes only to its own master, or to one that the job's authority has certified.
-  const { METE_LEADER: leader, [DRIVER_TOKEN_VARIABLE]: token } = context.environment;
-  const isOwnMaster = tls === null ? given !== undefined && given === leader : tls.verify !== 'none' && chosen === null;
-  const isJob = token !== undefined && isOwnMaster && tls?.material.identity == null;
-  return clientFor(place, credential ?? (isJob ? { token } : null), tls, name, cancel, timeoutMs);
+  const place = placeOf(flags, context, flagName);
+  const { credential, tls } = accessOf(flags, context, place);
+  return clientFor(place, credential, tls, name, cancel, timeoutMs);
 }

@@ -3,13 +3,12 @@ import type { ErrorFacts } from '../../base/error-facts.js';
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
 import { sleep } from '../../base/wait.js';
-import { basicAuthorization } from '../../platform/settings/credentials.js';
+import { authorizationOf, type Credential, TOKEN_HINT } from '../../platform/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
 import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { explainTls } from '../../platform/tls/tls-errors.js';
-import type { Credential } from '../../platform/transport/credentialed-transport.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
 import { hintAtOwnAddress } from './reach-master.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
@@ -144,6 +143,15 @@ interface ErrorResponse {
   readonly limit?: RateLimitError | undefined;
 }
 
+/** The advice that follows the reason for which a closed cluster refuses a client. */
+function admissionHint(credential: Credential | null): string {
+  if (credential !== null && 'token' in credential) return TOKEN_HINT;
+
+  const isInTask = process.env['MESOS_SANDBOX'] !== undefined;
+  const ofTask = isInTask ? ', or submit this task with mete slurm sbatch, whose jobs get a token' : '';
+  return `then run the mete join that it prints${ofTask}`;
+}
+
 function accessDenied(
   address: string,
   action: string,
@@ -163,7 +171,7 @@ function accessDenied(
     (credential === null || 'token' in credential || status !== 401)
   ) {
     const detail = { field: 'master', value: address, reason: printableCell(facts.cause.slice(0, 500)), facts };
-    return new MeteError('NOT_AUTHENTICATED', { ...detail, hint: 'then run the mete join that it prints' });
+    return new MeteError('NOT_AUTHENTICATED', { ...detail, hint: admissionHint(credential) });
   }
   if (status === 401) {
     const reason = `authentication with the master at ${address} failed`;
@@ -312,9 +320,7 @@ async function request(address: string, path: string, options: RequestOptions, b
     const headers = {
       accept: 'application/json',
       ...(path.startsWith('/session/') ? { [UI_HEADER]: '1' } : {}),
-      ...(credential === null
-        ? {}
-        : { authorization: 'token' in credential ? `Bearer ${credential.token}` : basicAuthorization(credential) }),
+      ...(credential && { authorization: authorizationOf(credential) }),
       ...(body === undefined || isRaw ? {} : { 'content-type': 'application/json' }),
     };
     const call = body === undefined ? {} : { method: 'POST', body: isRaw ? body : JSON.stringify(body) };

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { timerMs } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import { ownUser } from '../../base/own-user.js';
-import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
+import { masterOfJob } from '../../daemon/settings/job-access.js';
 import type { JobRecord, JobRecordsJson } from '../../protocol/job-records.js';
 import { type ClientFlags, clientOf, contextOf } from '../cli/client-flags.js';
 import type { CommandContext } from '../cli/context.js';
@@ -35,11 +35,11 @@ export async function* attempts(signal?: AbortSignal): AsyncGenerator<number> {
  * one on loopback. A job with a token does not use a context, whose files belong to the account that has submitted it.
  */
 export function clusterFlags(context: CommandContext): ClientFlags {
-  const { METE_LEADER: master, METE_MASTER: given = '', [DRIVER_TOKEN_VARIABLE]: token } = context.environment;
+  const { METE_LEADER: master, METE_MASTER: given = '' } = context.environment;
   if (master === undefined) return {};
   const isLocal =
     given === ''
-      ? token !== undefined || contextOf({}, context) === null
+      ? masterOfJob(context.environment) !== undefined || contextOf({}, context) === null
       : /^(?:localhost|127\.[\d.]+)(?::\d+)?$/.test(given);
   return isLocal ? { master } : {};
 }

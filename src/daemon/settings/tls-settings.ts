@@ -5,6 +5,7 @@ import type { MasterLocator } from '../../base/ensemble-url.js';
 import type { Certificate } from '../../platform/tls/certificates.js';
 import { Tls, TLS_VERIFY, type TlsFiles, type TlsIdentity, withCertificate } from '../../platform/tls/tls.js';
 import type { Config } from './config.js';
+import { isPrivateMaster, isTaskAuthority } from './job-access.js';
 import { optional, rejectValue, setting, type Warn } from '../../platform/settings/setting.js';
 import { FILE, FLAG, oneOf, TEXT } from '../../platform/settings/value-types.js';
 
@@ -30,6 +31,7 @@ export const TLS_SETTINGS = {
 };
 
 type TlsConfiguration = Partial<Config<typeof TLS_SETTINGS>>;
+type ClientConfiguration = TlsConfiguration & { readonly master?: MasterLocator | undefined };
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** An environment without settings for TLS: a cluster of its own on this machine uses clear text. */
@@ -67,11 +69,19 @@ export function tlsFilesOf(config: TlsConfiguration, environment: Environment): 
   return { cert, key, ca, verify, supportsDowngrade, requiresPurpose, curves };
 }
 
+/** The authority of a task's cluster must not make its clients use TLS with a master that the task has started. */
+export function withoutForeignAuthority(config: ClientConfiguration, environment: Environment): TlsConfiguration {
+  const { master, tlsCa } = config;
+  const isForeign = master !== undefined && isTaskAuthority(tlsCa, environment) && isPrivateMaster(master, environment);
+  return isForeign ? { ...config, tlsCa: undefined, tlsVerify: undefined } : config;
+}
+
 /**
  * The TLS files of a client. It verifies the server's certificate unless a LIBPROCESS_SSL_VERIFY_* variable turns that
  * off. Mesos does not verify by default, which exposes passwords to a man-in-the-middle attack.
  */
-export function tlsFilesOfClient(config: TlsConfiguration, environment: Environment): TlsFiles | null {
+export function tlsFilesOfClient(given: ClientConfiguration, environment: Environment): TlsFiles | null {
+  const config = withoutForeignAuthority(given, environment);
   const stated = environment['LIBPROCESS_SSL_VERIFY_SERVER_CERT'] || environment['LIBPROCESS_SSL_VERIFY_CERT'];
   return tlsFilesOf(config, stated ? environment : { ...environment, LIBPROCESS_SSL_VERIFY_SERVER_CERT: '1' });
 }
@@ -81,7 +91,7 @@ export function tlsFilesOfClient(config: TlsConfiguration, environment: Environm
  * the settings. Throws MeteError.
  */
 export function tlsOfClient(
-  config: TlsConfiguration & { readonly master?: MasterLocator | undefined },
+  config: ClientConfiguration,
   environment: Environment,
   warn: Warn,
   certificate: Certificate | null = null,

@@ -1,6 +1,6 @@
 /** The client of a cluster: functions and commands of a program run on agents. */
 import { defined } from '../../base/defined.js';
-import type { PrincipalSecret } from '../../platform/settings/credentials.js';
+import type { Credential } from '../../platform/settings/credentials.js';
 import { createMasterSource, defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
 import { currentSettings } from '../../framework/modules/shell/program-settings.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';
@@ -22,7 +22,7 @@ import { copyOfOptions, EXEC_OPTIONS } from './task-options.js';
 export interface ClusterPlace {
   readonly masters: Masters;
   readonly tls?: Tls;
-  readonly credential?: PrincipalSecret;
+  readonly credential?: Credential;
   /** Stops what `connect` started. */
   readonly release: () => Promise<void>;
 }

@@ -2,10 +2,12 @@
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import { DEFAULT_MASTER } from '../../base/mesos-defaults.js';
+import { orElse } from '../../base/or-else.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../daemon/settings/config.js';
+import { isTaskAuthority, jobCredential, masterOfJob } from '../../daemon/settings/job-access.js';
 import { readContexts, type SavedContext } from '../../daemon/settings/saved-contexts.js';
-import { TLS_SETTINGS, tlsFilesOf } from '../../daemon/settings/tls-settings.js';
+import { TLS_SETTINGS, tlsFilesOf, withoutForeignAuthority } from '../../daemon/settings/tls-settings.js';
 import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
 import { checkNames } from '../check-options.js';
 import { ClusterClient, type ClusterPlace } from './cluster.js';
@@ -65,17 +67,24 @@ function contextFor(masters: MasterLocator): SavedContext | undefined {
 
 /** The certificates of the variables METE_TLS_*, or else of a context; null without them. */
 function savedTls(masters: MasterLocator): Tls | null {
-  const files =
-    tlsFilesOf(loadConfig(TLS_SETTINGS, {}, process.env, undefined), {}) ?? tlsFilesOf(contextFor(masters) ?? {}, {});
+  const { env } = process;
+  const given = withoutForeignAuthority({ ...loadConfig(TLS_SETTINGS, {}, env, undefined), master: masters }, env);
+  const ofVariables = tlsFilesOf(given, {});
+  const ofContext = (): TlsFiles | null => tlsFilesOf(contextFor(masters) ?? {}, {});
+
+  // The variables of a task are not the user's choice, and the files of its submitter may be closed to it.
+  const isOfTask = given.tlsCert === undefined && isTaskAuthority(given.tlsCa, env);
+  const files = isOfTask ? (orElse(ofContext, null) ?? ofVariables) : (ofVariables ?? ofContext());
   return files && new Tls(files);
 }
 
-function placeOf(master: string | undefined, { tls: files, credential }: ConnectOptions): ClusterPlace {
-  const variable = process.env['METE_MASTER'] || undefined;
+function placeOf(master: string | undefined, { tls: files, credential: password }: ConnectOptions): ClusterPlace {
+  const variable = process.env['METE_MASTER'] || masterOfJob(process.env);
   const isGiven = master !== undefined || variable === undefined;
   const masters = MASTERS.read(master ?? variable ?? DEFAULT_MASTER, isGiven ? 'master' : 'METE_MASTER');
   // An address with http:// names a cluster without TLS, whatever the variables say about another one.
   const tls = files ? tlsOfOption(files) : master?.startsWith('http://') === true ? null : savedTls(masters);
+  const credential = password ?? jobCredential(masters, tls, process.env);
   return {
     masters,
     ...(tls && { tls }),

@@ -21,6 +21,22 @@ export function basicAuthorization({ principal, secret }: PrincipalSecret): stri
   return `Basic ${Buffer.from(`${principal}:${secret}`).toString('base64')}`;
 }
 
+/** A principal with its secret, or the token of a job. */
+export type Credential = PrincipalSecret | { readonly token: string };
+
+/** The advice for a client whose token is refused. */
+export const TOKEN_HINT =
+  'the token of a job counts only while that job runs; run the command in a new job, or outside of jobs';
+
+export function authorizationOf(credential: Credential): string {
+  return 'token' in credential ? `Bearer ${credential.token}` : basicAuthorization(credential);
+}
+
+/** Undefined for a token, whose principal the master knows. */
+export function principalIn(credential: Credential | null | undefined): string | undefined {
+  return credential != null && 'principal' in credential ? credential.principal : undefined;
+}
+
 const JSON_FORM = '{"credentials": [{"principal": "…", "secret": "…"}]}';
 
 function readSecretFile(path: string, source: string, warn: Warn): string {

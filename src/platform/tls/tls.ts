@@ -80,7 +80,7 @@ const REVOCATIONS = /(?:crl[^/]*|\.r\d+)$/i;
 const CHECK_MS = 1000;
 const DAY_MS = 24 * 3600 * 1000;
 /** Executors get the authorities as text, since their user may not have access to the file. */
-function isText(ca: string): boolean {
+export function isText(ca: string): boolean {
   return ca.startsWith('-----BEGIN ');
 }
 

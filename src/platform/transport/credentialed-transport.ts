@@ -9,14 +9,12 @@ import type { Link, LinkHandlers } from '../../base/link.js';
 import { startTimer } from '../../base/long-timer.js';
 import { decodeFrame, encodeFrame } from '../../protocol/codec/codec.js';
 import type { AuthenticationMessage, Message } from '../../protocol/messages/messages.js';
+import { type Credential, TOKEN_HINT } from '../settings/credentials.js';
 import type { ConnectOptions, Transport } from './transport.js';
 import { NOT_LEADING } from './close-reason.js';
 import { printProof } from './link-admission.js';
 import { deriveKeys, type PasswordKeys, readDerivation } from '../tls/password-hash.js';
 import { admissionProof, type Exchanged, isProof, newNonce, proofOf, proofOfKey } from './link-proof.js';
-
-/** Credentials: a principal with its secret, or a token. */
-export type Credential = { readonly principal: string; readonly secret: string } | { readonly token: string };
 
 export interface AuthenticationTimes {
   /** Exponential backoff after failures: a random delay up to this, doubled with each failure. */
@@ -43,8 +41,8 @@ const REAL: Runtime = {
   pause: (ms) => new Promise<void>((resolve) => startTimer(resolve, ms).unref()),
 };
 
-function failed(url: string, reason: string): MeteError {
-  const hint = 'check that both sides have the same secret for this principal';
+function failed(url: string, reason: string, credential: Credential): MeteError {
+  const hint = 'token' in credential ? TOKEN_HINT : 'check that both sides have the same secret for this principal';
   return new MeteError('NOT_AUTHENTICATED', { field: 'credential', value: url, reason, hint });
 }
 
@@ -196,7 +194,7 @@ class Attempt implements LinkHandlers {
   }
 
   fail(reason: string): void {
-    this.reject(failed(this.options.url, reason));
+    this.reject(failed(this.options.url, reason, this.credential));
   }
 
   private reject(error: MeteError): void {

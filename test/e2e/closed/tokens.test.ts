@@ -1,8 +1,9 @@
 /** The life of a cluster that machines and people join with tokens, from the commands in docs/operate/deploy.md. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { NO_NETWORK } from '../../faults/network.js';
 import { endOf, PROGRAM, waitFor } from '../ground.js';
 import { blocksOf } from '../page.js';
@@ -52,6 +53,7 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
     otherAgent = await third.serve(withToken(startThird, firstToken));
 
     assert.match((await laptop.run(`mete agents --master ${MASTER}`)).stderr, /closed.*mete invite/);
+    assert.match((await laptop.run(`mete run pi --master ${MASTER}`)).stderr, /failed.*closed.*mete invite/);
     const invitation = await first.succeed(invite);
     await laptop.succeed(withToken(joinCluster, invitation));
     await laptop.until('mete agents', /active[^]*\n.*active/);
@@ -81,6 +83,32 @@ describe('a cluster with tokens', { skip: NO_NETWORK }, () => {
 
     const script = `${process.execPath} ${PROGRAM} slurm squeue -h -o %j | grep -x inner`;
     await first.succeed('mete slurm sbatch --wait -J inner -o /dev/null --wrap', script);
+  });
+
+  test("commands and programs in a user's Slurm job act as that user, and its token ends with it", async () => {
+    const folder = join(all.ground.directory, 'nested');
+    mkdirSync(folder);
+    chmodSync(folder, 0o777);
+    const program = `const cluster = await (await import('${pathToFileURL(join(PROGRAM, '../../index.js')).href}')).connect();
+      process.stdout.write((await cluster.exec('id -u')).stdout);
+      await cluster.close();`;
+    writeFileSync(join(folder, 'calls.mjs'), program);
+
+    const mete = `${process.execPath} ${PROGRAM}`;
+    const script = [
+      'echo $METE_DRIVER_TOKEN > token',
+      `${mete} run --cpus 0.1 -- id -u`,
+      `${process.execPath} calls.mjs 2> /dev/null`,
+      `${mete} run -d --cpus 0.1 --name nested -- true`,
+      `! ${mete} run --user root -- true`,
+    ].join('; ');
+    await laptop.succeed(`mete slurm sbatch --wait --mem 512 --chdir ${folder} -o out --wrap`, script);
+    assert.match(readFileSync(join(folder, 'out'), 'utf8'), /^(6\d{4}\n)\1nested\n.*ann is not authorized/);
+
+    const token = readFileSync(join(folder, 'token'), 'utf8').trim();
+    const env = { METE_DRIVER_TOKEN: token, METE_LEADER: MASTER };
+    const late = await all.ground.run(['jobs'], { env, through: first.through });
+    assert.match(late.stderr, /has ended; the token of a job counts only/);
   });
 
   test('a user cannot name root, and learns that their task user cannot write the output of sbatch', async () => {

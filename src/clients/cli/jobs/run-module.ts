@@ -2,13 +2,15 @@
 import { counted } from '../../../base/counted.js';
 import { defined } from '../../../base/defined.js';
 import { printDuration } from '../../../base/duration.js';
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import { MIB } from '../../../base/size.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import { jobCredential } from '../../../daemon/settings/job-access.js';
 import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
 import { originIn } from '../../../framework/modules/shell/input-origin.js';
 import type { ModuleOutcome, ModuleStats } from '../../../framework/modules/shell/module-outcome.js';
-import { defaultConnectMs, type Masters } from '../../../framework/driver/shell/master-source.js';
+import { defaultConnectMs, type Masters, parseMasters } from '../../../framework/driver/shell/master-source.js';
 import type { RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
 import { DRIVER_TOKEN_VARIABLE } from '../../../protocol/job-identity.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
@@ -50,6 +52,11 @@ export function moduleOptions(
   { environment, driver, isDriver }: Pick<CommandContext, 'environment' | 'driver' | 'isDriver'>,
   warn: (text: string) => void = () => undefined,
 ): RunModuleOptions {
+  const tls = tlsOfClient(config, environment, warn, driver?.certificate);
+  // The masters of a driver are those that its job names, whatever their form.
+  const token = isDriver === true ? environment[DRIVER_TOKEN_VARIABLE] : undefined;
+  const ofJob = token === undefined ? jobCredential(parseMasters(masters), tls, environment) : { token };
+
   const given = {
     inputs: request.inputs,
     files: request.files,
@@ -63,8 +70,7 @@ export function moduleOptions(
     name: config.name,
     maxAttempts: config.maxAttempts,
     principal: config.principal,
-    credential: credentialOfClient(config, warn) ?? undefined,
-    token: environment[DRIVER_TOKEN_VARIABLE],
+    credential: credentialOfClient(config, warn) ?? ofJob ?? undefined,
     failoverTimeoutSeconds: config.failoverTimeoutMs / 1000,
     masterTimeoutMs: config.connectTimeoutMs ?? defaultConnectMs(masters),
     reconnectTimeoutMs: config.reconnectTimeoutMs,
@@ -72,7 +78,7 @@ export function moduleOptions(
     advertisedHost: config.advertiseIp,
     port: config.port,
     transport: config.transport,
-    tls: tlsOfClient(config, environment, warn, driver?.certificate) ?? undefined,
+    tls: tls ?? undefined,
   };
   return { module: request.module, options: request.options, masters, ...defined(given) };
 }
@@ -86,6 +92,8 @@ export function describeStats(module: string, stats: ModuleStats): string {
   return `${module}: ${where} in ${runSeconds.toFixed(2)} s${rate === '' ? '' : `, ${rate}`}${trouble}`;
 }
 
+const REFUSALS: ReadonlySet<ErrorFacts['kind']> = new Set(['ACL_DENIED', 'CERTIFICATE_REJECTED', 'PRINCIPAL_REQUIRED']);
+
 /** Prints the result of a module; returns the exit code. */
 export function report(module: string, outcome: ModuleOutcome, context: CommandContext): number {
   switch (outcome.status) {
@@ -98,7 +106,7 @@ export function report(module: string, outcome: ModuleOutcome, context: CommandC
       return ExitCode.CANCELLED;
     case 'failed':
       for (const reason of outcome.reasons) context.err(`mete: ${module} failed: ${reason}`);
-      if (outcome.facts?.kind === 'ACL_DENIED' || outcome.facts?.kind === 'CERTIFICATE_REJECTED') return ExitCode.USAGE;
+      if (REFUSALS.has(outcome.facts?.kind)) return ExitCode.USAGE;
       return outcome.unavailable ? ExitCode.TRY_AGAIN : ExitCode.FAILED;
   }
 }

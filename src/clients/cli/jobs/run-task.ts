@@ -4,6 +4,7 @@ import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import type { AgentAccess } from '../../../framework/task/shell/agent-reader.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
+import { jobCredential } from '../../../daemon/settings/job-access.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { defaultConnectMs, parseMasters } from '../../../framework/driver/shell/master-source.js';
 import type { TaskTemplate } from '../../../framework/task/core/template.js';
@@ -90,8 +91,9 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
   try {
     const { driver } = context;
     const warn = (text: string): void => context.err(`mete: ${text}`);
-    const credential = driver?.credential ?? credentialOfClient(config, warn);
+    const password = driver?.credential ?? credentialOfClient(config, warn);
     const tls = tlsOfClient(config, context.environment, warn, driver?.certificate);
+    const credential = password ?? jobCredential(parseMasters(masters), tls, context.environment);
     files = await filesOf(config, { credential, tls }, context);
 
     // Until here, a signal has nothing to cancel.

@@ -47,5 +47,5 @@ export interface SchedulerDriverOptions {
   /** Certificates for the master (docs/operate/tls.md); absent: clear text, unless its address has `https://`. */
   readonly tls?: TlsFiles | TlsIdentity;
   /** Credentials for the master. */
-  readonly credential?: { readonly principal: string; readonly secret: string };
+  readonly credential?: { readonly principal: string; readonly secret: string } | { readonly token: string };
 }

@@ -27,6 +27,7 @@ import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import { checkOutputs, makeFolderFor } from '../../../platform/storage/output-file.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import { principalIn } from '../../../platform/settings/credentials.js';
 import { withCredential } from '../../../platform/transport/credentialed-transport.js';
 import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../driver/core/calls.js';
 import type { ClientOptions } from '../../task/shell/run-one-task.js';
@@ -89,8 +90,6 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly masterTimeoutMs?: number;
   /** … and after this time when the master was lost. */
   readonly reconnectTimeoutMs?: number;
-  /** Used without `credential`: the master's token for the driver of a module. */
-  readonly token?: string;
   /** Gets what `run` prints; default: it goes to standard error. */
   readonly onOutput?: OnOutput;
   readonly onProgress?: (progress: ModuleProgress) => void;
@@ -224,12 +223,7 @@ function executorVariables(
   return { ...env, ...(isCarried(paths) ? ownPlaceVariables() : placeVariables(files, packages)) };
 }
 
-function transportToMaster(
-  transport: Transport,
-  tls: TlsIdentity | null,
-  { credential: password, token }: RunModuleOptions,
-): Transport {
-  const credential = password ?? (token === undefined ? undefined : { token });
+function transportToMaster(transport: Transport, tls: TlsIdentity | null, { credential }: RunModuleOptions): Transport {
   const secure = withTls(transport, tls);
   return credential === undefined ? secure : withCredential(secure, credential);
 }
@@ -278,7 +272,7 @@ function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpe
   const role = roleOf(task);
   // Offers too small for one task are not useful.
   const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
-  const principal = given.principal ?? given.credential?.principal;
+  const principal = given.principal ?? principalIn(given.credential);
   return {
     ...frameworkUser(given.task?.user, given.isDriver),
     name: given.name ?? `mete ${module.name}`,

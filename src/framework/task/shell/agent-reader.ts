@@ -4,14 +4,14 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import { StatusError } from '../../../platform/http/read-remote-file.js';
-import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
+import { basicAuthorization, type Credential } from '../../../platform/settings/credentials.js';
 import { isOwnAddress } from '../../../platform/system/own-addresses.js';
 import { type TlsIdentity, trusting } from '../../../platform/tls/tls.js';
 import type { AgentTokenJson } from '../../../protocol/join.js';
 
 export interface AgentAccess {
-  /** Sent only if the agent requires authentication. */
-  readonly credential: PrincipalSecret | null;
+  /** An agent gets only a password, and only if it requires authentication. */
+  readonly credential: Credential | null;
   /** Null: the client talks to the master in clear text. */
   readonly tls: TlsIdentity | null;
 }
@@ -39,7 +39,7 @@ export function agentReader(
   agentIp: string,
   requestToken: () => Promise<unknown>,
 ): AgentReader {
-  const password = credential === null ? undefined : basicAuthorization(credential);
+  const password = credential === null || 'token' in credential ? undefined : basicAuthorization(credential);
   // Only the master can say whether a request to another machine may go in clear text.
   const isFar = tls === null && !isOwnAddress(agentIp);
   const askMaster = async (): Promise<AgentWay> => {

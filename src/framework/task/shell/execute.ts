@@ -4,7 +4,7 @@ import { errorMessage, MeteError } from '../../../base/errors.js';
 import { UI_HEADER } from '../../../base/exchange.js';
 import { frameworkUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
-import { basicAuthorization } from '../../../platform/settings/credentials.js';
+import { authorizationOf, principalIn } from '../../../platform/settings/credentials.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { hostPort } from '../../../platform/transport/transport.js';
 import { commandFramework } from '../../../protocol/messages/command-framework.js';
@@ -81,7 +81,7 @@ function frameworkInfoOf(options: ExecuteOptions, user: string | undefined): Fra
     capabilities: CLIENT_CAPABILITIES,
     // The command survives a restart of its agent.
     checkpoint: true,
-    ...defined({ principal: principal ?? credential?.principal }),
+    ...defined({ principal: principal ?? principalIn(credential) }),
     ...(frameworkId === undefined ? {} : { id: frameworkId, failoverTimeoutSeconds: DRIVER_FAILOVER_SECONDS }),
   };
 }
@@ -111,7 +111,7 @@ async function requestToken(
 ): Promise<unknown> {
   const server = hostPort(leader?.ip ?? leader?.hostname ?? '', leader?.port ?? 0);
   const url = `${tls === null ? 'http' : 'https'}://${server}${tokenPath(agentId)}`;
-  const headers = { [UI_HEADER]: '1', ...(credential && { authorization: basicAuthorization(credential) }) };
+  const headers = { [UI_HEADER]: '1', ...(credential && { authorization: authorizationOf(credential) }) };
   try {
     const response = await sendRequest(tls, url, {
       headers,

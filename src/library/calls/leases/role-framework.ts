@@ -2,6 +2,7 @@
  * The framework of a role: its subscription and its stated demand. If it was removed while it was disconnected, a new
  * one subscribes.
  */
+import { principalIn } from '../../../platform/settings/credentials.js';
 import type { LogFunction } from '../../../base/core.js';
 import type { ErrorFacts } from '../../../base/error-facts.js';
 import { MeteError } from '../../../base/errors.js';
@@ -67,7 +68,7 @@ export class RoleFramework {
   /** Resolves when the master has accepted the framework. */
   start(): Promise<void> {
     const { role, connection, events, log } = this;
-    const principal = connection.credential?.principal;
+    const principal = principalIn(connection.credential);
     const frameworkInfo = {
       ...frameworkUser(),
       name: `${process.title} ${process.pid}`,

@@ -7,6 +7,7 @@ import type { AgentAccess } from '../../../../framework/task/shell/agent-reader.
 import { hasEnded, tasksSince } from '../../../columns/jobs.js';
 import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
+import { jobCredential } from '../../../../daemon/settings/job-access.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import { NAME } from '../../../../framework/task/core/check-task.js';
@@ -69,8 +70,9 @@ export function jobClientOf(masters: MasterLocator, access: AgentAccess, report:
 export async function connectJobs(config: ClientSettings, { environment, err }: CommandContext): Promise<JobClient> {
   const warn = (text: string): void => err(`mete: ${text}`);
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
-  const credential = credentialOfClient(config, warn);
+  const password = credentialOfClient(config, warn);
   const tls = tlsOfClient(config, environment, warn);
+  const credential = password ?? jobCredential(masters, tls, environment);
   await reachMaster(masters, config.connectTimeoutMs);
   return jobClientOf(masters, { credential, tls }, err);
 }
