@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -29,21 +29,8 @@ test('a master without a work directory keeps its jobs, and names them if it sta
   const directory = join(ground.directory, 'mete', `master-${hostname()}-${port}`);
   assert.equal(statSync(directory).mode & 0o777, 0o700);
 
-  const other = start(String((await freePorts(1))[0]));
+  const other = start('0');
   await waitFor('a warning', () => other.output.stderr.includes(`to continue with the data in ${directory},`));
-});
-
-test('masters on free ports share no directory, and say that they store nothing', async (t) => {
-  const ground = await openGround();
-  t.after(() => ground.close());
-  const env = { XDG_STATE_HOME: join(ground.directory, 'state') };
-  const masters = [1, 2].map(() => ground.start(['master', '--ip', '127.0.0.1', '--port', '0'], { env }));
-
-  for (const master of masters) {
-    await addressOf(master);
-    await waitFor('a warning', () => master.output.stderr.includes('only in memory; --work-dir stores them'));
-  }
-  assert.ok(!existsSync(join(env.XDG_STATE_HOME, 'mete', `master-${hostname()}-0`)));
 });
 
 test('other accounts can read nothing that a master stores in a given directory, or in a backup', async (t) => {

@@ -52,19 +52,7 @@ async function runMaster(flags: Fields, context: CommandContext): Promise<number
   const logger = createLogger('master', given);
   const { startMasterProcess } = await import('../../../daemon/master.js');
   const { needsWorkDir } = await import('../../../daemon/open-registry.js');
-  const lasting = (): typeof given => {
-    if (!needsWorkDir(given)) return given;
-
-    // A default directory belongs to a port. Masters that take any free port are different clusters, and may run together.
-    const isPassing = given.port === 0 && (given.workDir ?? given.registry) === undefined;
-    if (!isPassing) return withWorkDir('master', given, logger, context);
-
-    logger.log(
-      'warn',
-      'with --port 0, this master starts empty and keeps its jobs only in memory; --work-dir stores them',
-    );
-    return given;
-  };
+  const lasting = (): typeof given => (needsWorkDir(given) ? withWorkDir('master', given, logger, context) : given);
   const config = temporary === true ? { ...given, workDir: undefined, registry: undefined } : lasting();
   const daemon = await reloadingOnHangup(() =>
     startMasterProcess(config, engineOf(config.engine, context), {
