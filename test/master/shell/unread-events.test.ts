@@ -50,3 +50,20 @@ test("an executor's message is unread until a later status is acknowledged", () 
   unread.noteCall({ type: 'ACKNOWLEDGE', uuid: uuid(2) });
   assert.equal(unread.latestMs, -Infinity);
 });
+
+for (const type of ['ACCEPT', 'DECLINE']) {
+  test(`${type} proves that the statuses before its offer were read, and no later ones`, () => {
+    const unread = new UnreadEvents();
+    const status = (n) => ({ type: 'UPDATE', status: { uuid: uuid(n) } });
+    const offers = (id) => ({ type: 'OFFERS', offers: [{ id }] });
+    const repeated = () => [1, 2].map((n) => unread.admit(status(n), 10_000));
+    for (const event of [offers('early'), status(1), offers('late'), status(2)]) unread.admit(event, 0);
+
+    unread.noteCall({ type, offerIds: ['early'] });
+    unread.noteCall({ type: 'REVIVE' });
+    assert.deepEqual(repeated(), [false, false]);
+
+    unread.noteCall({ type, offerIds: ['late'] });
+    assert.deepEqual(repeated(), [true, false]);
+  });
+}
