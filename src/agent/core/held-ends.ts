@@ -5,8 +5,10 @@
  *
  * Invariant: no master has heard of a held end. So none has reused the task's resources or its volume.
  */
-import { isStable, restartCountsIn, restartDelayMs } from '../../protocol/messages/restart-label.js';
+import { labelValue } from '../../protocol/messages/preemption-labels.js';
+import { isStable, restartCountsIn, restartDelayMs, STOP_NOTICE } from '../../protocol/messages/restart-label.js';
 import type { StatusUpdate, TaskStatus } from '../../protocol/messages/task.js';
+import { checkpointTask } from './checkpoint.js';
 import type { Effects } from './events.js';
 import { storeAndForward } from './forwarding.js';
 import { makeUuid } from './random.js';
@@ -31,8 +33,22 @@ function hasRunHere({ config }: AgentState, task: Task, { reason }: TaskStatus):
   return config.newBootId === null && task.state !== 'TASK_STAGING' && reason !== 'REASON_EXECUTOR_TERMINATED';
 }
 
+function isStopped({ info }: Task): boolean {
+  return labelValue(info.labels, STOP_NOTICE) !== undefined;
+}
+
+/** Prevents all further restarts of a service's task, also by the next run of the agent. */
+export function noteStop(task: Task, effects: Effects): void {
+  const { info } = task;
+  if (restartCountsIn(info.labels) === null || isStopped(task)) return;
+
+  task.info = { ...info, labels: [...info.labels!, { key: STOP_NOTICE, value: 'true' }] };
+  // A queued task is checkpointed at its delivery.
+  if (task.stage === 'LAUNCHED') checkpointTask(task, effects);
+}
+
 export function mayRestart(state: AgentState, task: Task): boolean {
-  const isOrderedToEnd = task.kill !== null || state.drainConfig !== null || state.phase === 'TERMINATING';
+  const isOrderedToEnd = isStopped(task) || state.drainConfig !== null || state.phase === 'TERMINATING';
   return !isOrderedToEnd && state.identity.conflict === null && !task.executor.framework.terminating;
 }
 

@@ -2,6 +2,7 @@
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { KillPolicy } from '../../protocol/messages/task.js';
 import type { Effects } from './events.js';
+import { noteStop } from './held-ends.js';
 import { dropMessage, log, sendKill } from './send.js';
 import { type AgentState, droppedState, type Framework, type Task } from './state.js';
 import { releaseEnd, updateByAgent } from './task-status.js';
@@ -30,6 +31,7 @@ export function killTask(state: AgentState, message: MessageOf<'KILL_TASK'>, eff
 export function killKnown(state: AgentState, task: Task, policy: KillPolicy | undefined, effects: Effects): void {
   if (releaseEnd(state, task, effects)) return;
 
+  noteStop(task, effects);
   const { executor } = task;
   if (executor.state === 'TERMINATING' || executor.state === 'TERMINATED') {
     log(effects, 'info', 'ignoring a kill: the executor is terminating', { taskId: task.id, executorId: executor.id });

@@ -2,6 +2,7 @@
  * When an instance is healthy, and how it stops: it leaves the healthy instances, that is stored, and after the
  * shutdown delay its task is killed. So a load balancer stops sending requests first, also across a failover.
  */
+import { STOP_NOTICE } from '../../protocol/messages/restart-label.js';
 import { HOLDER_DONE } from '../../protocol/messages/task-signals.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { ExecutorId, TaskId } from '../../protocol/schema/schema.js';
@@ -11,7 +12,14 @@ import { setHealthy, setPhase, setSilent } from './instances.js';
 import { requestAgentList } from './lost-agents.js';
 import { keepImage } from './pinned-image.js';
 import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
-import { amend, type ControllerState, type Instance, type LaunchedInstance, isWanted } from './state.js';
+import {
+  amend,
+  type ControllerState,
+  type Instance,
+  type InstanceTask,
+  type LaunchedInstance,
+  isWanted,
+} from './state.js';
 import { timerOf } from './timers.js';
 
 /** An instance without a health check is healthy when it has run for this time. */
@@ -79,12 +87,25 @@ export function killAfter(state: ControllerState, taskId: TaskId, delayMs: numbe
   const instance = state.byTask.get(taskId);
   if (instance?.phase !== 'stopping') return;
   instance.killMs = state.nowMs + delayMs;
-  if (delayMs === 0) killIfDue(state, instance, effects);
-  else effects.push({ type: 'SetTimer', timer: timerOf('kill', taskId), atMs: instance.killMs });
+  if (delayMs > 0) effects.push({ type: 'SetTimer', timer: timerOf('kill', taskId), atMs: instance.killMs });
+  killIfDue(state, instance, effects);
 }
 
+/** The executor of a command has the id of its task. */
+function sendMessage(state: ControllerState, task: InstanceTask, text: string, effects: ControllerEffects): void {
+  const { id, agentId } = task;
+  const data = new TextEncoder().encode(text);
+  call(state.driver, { type: 'MESSAGE', agentId, executorId: id as string as ExecutorId, data }, effects);
+}
+
+/** During the shutdown delay, it tells the agent not to restart the instance. */
 export function killIfDue(state: ControllerState, instance: Instance, effects: ControllerEffects): void {
-  if (instance.phase !== 'stopping' || state.nowMs < instance.killMs) return;
+  if (instance.phase !== 'stopping') return;
+  if (state.nowMs < instance.killMs) {
+    const isStored = instance.killMs !== Infinity;
+    if (isStored && isService(instance.job.stored.spec)) sendMessage(state, instance.task, STOP_NOTICE, effects);
+    return;
+  }
 
   const { id: taskId, agentId, trailers = [] } = instance.task;
 
@@ -103,9 +124,7 @@ export function killIfDue(state: ControllerState, instance: Instance, effects: C
       return;
     }
 
-    // The executor of a command has the id of its task.
-    const executorId = taskId as string as ExecutorId;
-    call(state.driver, { type: 'MESSAGE', agentId, executorId, data: new TextEncoder().encode(HOLDER_DONE) }, effects);
+    sendMessage(state, instance.task, HOLDER_DONE, effects);
   }
   call(state.driver, { type: 'KILL', taskId, agentId }, effects);
 }

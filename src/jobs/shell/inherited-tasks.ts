@@ -38,7 +38,9 @@ export class InheritedTasks {
       return own.length === 0 ? null : { ...call, tasks: own };
     }
 
-    const host = 'taskId' in call ? this.hosts.get(call.taskId) : undefined;
+    // The executor of a command has the id of its task.
+    const id = 'taskId' in call ? call.taskId : call.type === 'MESSAGE' ? call.executorId : undefined;
+    const host = id === undefined ? undefined : this.hosts.get(id as string as TaskId);
     if (host === undefined) return call;
     send(host, call);
     return null;

@@ -9,6 +9,12 @@ import { labelValue } from './preemption-labels.js';
 /** On a task: its agent may restart it. On a status: its agent has restarted it. */
 const RESTART_LABEL = 'mete.restart';
 
+/**
+ * The framework message that tells an agent of a stored stop, whose kill follows after the shutdown delay. The agent
+ * records it as a label with this key.
+ */
+export const STOP_NOTICE = 'mete.stopping';
+
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
 const STABLE_MS = 10_000;
 const BACKOFF_MS = 1_000;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AgentEffect } from '../../../src/agent/core/events.js';
 import { recoverAgent } from '../../../src/agent/core/recovered.js';
-import { restartCountsIn, withRestartCounts } from '../../../src/protocol/messages/restart-label.js';
+import { restartCountsIn, STOP_NOTICE, withRestartCounts } from '../../../src/protocol/messages/restart-label.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { Checkpointed, entries } from './checkpointed.js';
 import { FRAMEWORK, frameworkInfo, launched, MASTER_LINK, only, sent, task, taskId, updates } from './harness.js';
@@ -159,6 +159,19 @@ test('a kill that a former run of the agent has ordered is no crash, but one by 
     next.update(next.subscribe('db'), 'db', 'TASK_KILLED', ++lastUpdate, more);
     next.exit('db');
     assert.equal(launchesWithin(next, 30_000), launches);
+  }
+});
+
+test('a stop or a kill ends the restarts for the next run of the agent, too', () => {
+  for (const order of [
+    { type: 'FRAMEWORK_TO_EXECUTOR', executorId: 'db', data: new TextEncoder().encode(STOP_NOTICE) },
+    { type: 'KILL_TASK', taskId: taskId('db') },
+  ]) {
+    const { agent } = serving();
+    agent.fromMaster({ ...order, frameworkId: FRAMEWORK });
+    const next = agent.restart();
+    crash(next, next.subscribe('db'));
+    assert.equal(launchesWithin(next, 60_000), 0, order.type);
   }
 });
 

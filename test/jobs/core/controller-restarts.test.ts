@@ -58,6 +58,17 @@ test('a stop or an update wins over the restarts of an agent that was cut off', 
   }
 });
 
+test('an instance that crashes during its shutdown delay is not restarted without a master', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ ...CRASHING, shutdownDelay: '60secs' });
+  on.advance(10_000);
+  assert.equal(on.call({ type: 'STOP', name: 'db' }).status, 200);
+  on.advance(100);
+  on.failOver(34_000);
+  on.advance(6000);
+  assert.deepEqual([on.launched.length, on.infos()], [1, []]);
+});
+
 test('without a master, nothing restarts a gang or a batch job', () => {
   const on = new ControlledCluster(2);
   on.apply({ ...CRASHING, gang: true, count: 2 });
