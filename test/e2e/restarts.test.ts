@@ -166,13 +166,21 @@ test('without a master, a crashed service restarts with its files and its volume
   const project = join(ground.directory, 'project');
   mkdirSync(project);
   const script = `echo x >> data/starts; echo $$ $METE_RESTARTS $(wc -l < data/starts) >> ${file}; exec sleep 600`;
-  writeFileSync(join(project, 'db.sh'), `test -s tables || exit; ${script}`);
+  writeFileSync(join(project, 'db.sh'), `test -s tables || exit; echo run $METE_RESTARTS; ${script}`);
   // A file of this size goes through the master's file store.
   writeFileSync(join(project, 'tables'), randomBytes(1 << 20));
   const mete = (...args: string[]) => ground.succeed(args, { cwd: project, env: { METE_MASTER: cluster.master } });
   const service = ['--name', 'db', '--role', 'db', '--restart', 'always', '--file', '.'];
   await mete('run', ...service, '--volume-path', 'data', '--volume-size', '10MB', '--', 'sh', 'db.sh');
   await mete('wait', 'db');
+  const followers = ['db', 'db.0'].map((name) => ground.start(['logs', '-f', name, '--master', cluster.master]));
+  const followed = (text: string) =>
+    waitFor(
+      'the followed output',
+      () => followers.every(({ output }) => output.stdout === text),
+      () => followers.map(({ output }) => output),
+    );
+  await followed('run 0\n');
 
   const crash = async (): Promise<void> => {
     const before = written();
@@ -187,6 +195,17 @@ test('without a master, a crashed service restarts with its files and its volume
     return job?.healthy === 1 && job.instances[0]?.failures === 2;
   };
   await waitFor('the restarts to be counted', isCounted, () => request('/jobs/db'));
+  await followed('run 0\nrun 1\nrun 2\n');
+  const taskId = (await request<JobView>('/jobs/db'))!.instances[0]!.task_id!;
+  for (const [args, text] of [
+    [['db'], 'run 2\n'],
+    [['db', '--previous'], 'run 1\n'],
+    [['db.0', '--previous'], 'run 1\n'],
+    [[taskId], 'run 0\nrun 1\nrun 2\n'],
+  ] as const) {
+    assert.equal(await mete('logs', ...args), text);
+  }
+
   await crash();
   assert.deepEqual(
     written().map((line) => line.split(' ').slice(1).join(' ')),

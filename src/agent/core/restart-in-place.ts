@@ -18,6 +18,9 @@ import { findStream } from './status-updates.js';
 import { enqueue } from './task-records.js';
 import { releaseEnd } from './task-status.js';
 
+/** Clients find the sandboxes of former runs by their statuses. These suffice for the ten sandboxes that are kept. */
+const KEPT_STATUSES = 30;
+
 /** Call it when an executor has exited. Only then are the ports and the devices of its task free. */
 export function awaitRestart(state: AgentState, executor: Executor, effects: Effects): void {
   for (const { crash } of executor.launched.values()) {
@@ -45,6 +48,7 @@ export function restartInPlace(state: AgentState, former: Executor, effects: Eff
   const task = enqueue(executor, info, crashed.launchedMs);
   task.isSeenRunning = true;
   task.forwarded = crashed.forwarded;
+  task.statuses.push(...crashed.statuses.slice(-KEPT_STATUSES));
   if (state.devices.all.length > 0) state.devices.waiting.add(executor);
 
   checkpointTask(task, effects);

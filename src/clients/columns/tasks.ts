@@ -1,7 +1,8 @@
 /** The columns of tasks, and which of them `mete tasks` and the web UI show. */
 import { hostPort } from '../../base/host-port.js';
 import type { AgentExecutorJson, AgentStateJson } from '../../protocol/agent-responses.js';
-import type { NetworkJson, TaskJson } from '../../protocol/master-responses.js';
+import type { NetworkJson, TaskJson, TaskStatusJson } from '../../protocol/master-responses.js';
+import { restartCountsIn } from '../../protocol/messages/restart-label.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import { amountOf, resourceText, type SharedColumn } from './column.js';
 
@@ -78,13 +79,59 @@ export function networksOf({ statuses }: TaskJson): readonly NetworkJson[] {
   return (all?.container_status?.network_infos ?? []).filter(({ name }) => name !== undefined);
 }
 
+/** The container of a task in a group has the id of its executor's, a dot and a number. */
+function runOf({ container_status: status }: TaskStatusJson): string | undefined {
+  return status?.container_id?.value.split('.', 1)[0];
+}
+
+/** The id of the task's sandbox; undefined if no status has named it. */
+export function runIdOf({ statuses }: TaskJson): string | undefined {
+  return statuses.map(runOf).findLast((id) => id !== undefined);
+}
+
+/** Whether its agent may restart it without a master. Each run then has its own sandbox. */
+export function isRestartable({ labels }: TaskJson): boolean {
+  return restartCountsIn(labels) !== null;
+}
+
+function latestTimeOf(statuses: readonly TaskStatusJson[]): number {
+  return Math.max(...statuses.map(({ timestamp }) => timestamp));
+}
+
+/** The runs of a task, the oldest first. Each is the task with the statuses of that run; all but the last have crashed. */
+export function runsOf(task: TaskJson): TaskJson[] {
+  const byRun = Map.groupBy(isRestartable(task) ? task.statuses : [], runOf);
+  byRun.delete(undefined);
+  if (byRun.size < 2) return [task];
+
+  // An agent that returns repeats older statuses behind the newer ones that it has reported.
+  const runs = [...byRun.values()].sort((a, b) => latestTimeOf(a) - latestTimeOf(b));
+  return runs.map((statuses, at) => {
+    return { ...task, statuses, state: at < runs.length - 1 ? 'TASK_FAILED' : task.state };
+  });
+}
+
+/** The runs of a task that have followed one of them. The master forgets the statuses of the oldest. */
+export function runsAfter(run: TaskJson, task: TaskJson): TaskJson[] {
+  const id = runIdOf(run);
+  if (id === undefined || !isRestartable(task)) return [];
+
+  const runs = runsOf(task).filter((one) => runIdOf(one) !== undefined);
+  const at = runs.findIndex((one) => runIdOf(one) === id);
+  return at >= 0 ? runs.slice(at + 1) : runs.filter((one) => latestTimeOf(one.statuses) > latestTimeOf(run.statuses));
+}
+
+/** Whether a follower must wait for the id of the task's sandbox, because it could not tell the next run from this one. */
+export function awaitsRunId(task: TaskJson): boolean {
+  return isRestartable(task) && task.state === 'TASK_STAGING' && runIdOf(task) === undefined;
+}
+
 /** Possible directories on its agent. A task of an executor that runs several has one of its own in the sandbox. */
 export function directoriesOf(task: TaskJson): string[] {
-  const { id, framework_id: frameworkId, executor_id: executorId, statuses } = task;
-  const container = statuses.findLast(({ container_status: status }) => status?.container_id !== undefined);
-  // The container of a task in a group has the id of its executor's, a dot and a number.
-  const owner = container?.container_status?.container_id?.value.split('.', 1)[0];
-  const runs = owner === undefined ? ['latest'] : [owner, 'latest'];
+  const { id, framework_id: frameworkId, executor_id: executorId } = task;
+  const owner = runIdOf(task);
+  // After a restart, `latest` leads to another run.
+  const runs = owner === undefined ? ['latest'] : isRestartable(task) ? [owner] : [owner, 'latest'];
   const own = executorId === '' ? [''] : [`/tasks/${id}`, ''];
   const executor = `/frameworks/${frameworkId}/executors/${executorId === '' ? id : executorId}`;
   return runs.flatMap((run) => own.map((below) => `${executor}/runs/${run}${below}`));

@@ -11,6 +11,7 @@ import type { AgentJson, AgentListJson, TaskJson } from '../../protocol/master-r
 import { exitInResponse, viewExit } from '../../protocol/messages/command-exit.js';
 import { rangeTaskOf } from '../../protocol/messages/ranges.js';
 import { frameworkOfInstance, indexOf, instanceTasks, latestTasks, tasksSince } from '../columns/jobs.js';
+import { runsOf } from '../columns/tasks.js';
 import type { ReadMaster } from './read-master.js';
 import { tasksOfJob } from './task-lists.js';
 
@@ -126,8 +127,10 @@ export async function instanceRuns(
       (task) => task.of_job === true && (only?.includes(indexOf(task)) ?? indexOf(task) <= lastIndex),
     );
     const all = instanceTasks({ name } as JobView, own, since);
+    if (!isPrevious) return latestTasks(all);
+
     const latest = new Set(latestTasks(all));
-    return latestTasks(isPrevious ? all.filter((task) => !latest.has(task)) : all);
+    return latestTasks(all.flatMap((task) => (latest.has(task) ? runsOf(task).slice(-2, -1) : task)));
   };
   const storedTasks = async (of: JobView): Promise<TaskJson[]> =>
     (await instancesOf(request, of, only)).flatMap((instance) => taskOfInstance(of, instance));

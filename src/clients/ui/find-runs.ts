@@ -50,7 +50,9 @@ export function createRunFinder(name: string, index: number | null, page: number
 
     const isListed = job === null || only === undefined || job.instances_total <= PAGE_INSTANCES;
     const shown = isListed ? (job?.instances ?? []) : await instancesOf(readMaster, job, only);
-    const instances = JSON.stringify([job?.version, job?.last_run, shown.map(({ state, task_id: id }) => [state, id])]);
+    // A task that its agent has restarted keeps its id, but has another start.
+    const runs = shown.map(({ state, task_id: id, started }) => [state, id, started]);
+    const instances = JSON.stringify([job?.version, job?.last_run, runs]);
     if (last?.instances !== instances)
       last = { instances, tasks: await instanceRuns(LOOKUP, job?.name ?? name, job, only) };
     if (job === null && last.tasks.length === 0) {

@@ -1,6 +1,6 @@
 /** Reads the output of one task from its agent: the end of `stdout` and `stderr`, and then what is new. */
 import type { AgentJson, TaskJson } from '../../protocol/master-responses.js';
-import { directoriesOf, LIVE_STATES } from '../columns/tasks.js';
+import { awaitsRunId, directoriesOf, LIVE_STATES, runIdOf, runsAfter, runsOf } from '../columns/tasks.js';
 import { agentOf } from '../common/runs.js';
 import { filesOf } from './agent-client.jsx';
 import { type FileSource, fileQuery, sizeOf } from './file-source.js';
@@ -79,6 +79,8 @@ export class TaskOutput {
   isDone = false;
   /** Lines that the caller has not taken yet. */
   private lines: OutputLine[] = [];
+  /** The run that `files` belong to. */
+  private run: TaskJson | null = null;
   private isAgentKnown = false;
   private reading: Promise<void> | null = null;
 
@@ -118,8 +120,19 @@ export class TaskOutput {
     }
 
     const source = filesOf(this.agent);
+    const { task } = this;
+    if (this.run === null || runIdOf(this.run) === undefined) this.run = runsOf(task).at(-1)!;
+    for (const next of runsAfter(this.run, task)) {
+      await this.readRun(source, this.run, maxBytes, true);
+      [this.run, this.files] = [next, []];
+    }
+    await this.readRun(source, this.run, maxBytes, isOver);
+    this.isDone = isOver;
+  }
+
+  private async readRun(source: FileSource, run: TaskJson, maxBytes: number, isOver: boolean): Promise<void> {
     try {
-      if (this.files.length === 0) this.files = await this.findFiles(source, isOver);
+      if (this.files.length === 0 && !awaitsRunId(run)) this.files = await this.findFiles(source, run, isOver);
       for (const file of this.files)
         this.lines = this.lines.concat(await file.read(source, maxBytes), isOver ? file.end() : []);
       this.state = this.files.length > 0 ? 'read' : isOver ? 'removed' : 'waiting';
@@ -127,12 +140,11 @@ export class TaskOutput {
       if (!isNotFound(error)) throw error;
       this.state = isOver || this.files.length > 0 ? 'removed' : 'waiting';
     }
-    this.isDone = isOver;
   }
 
   /** A task that starts may have only one of its files yet; then none is returned. */
-  private async findFiles(source: FileSource, isOver: boolean): Promise<OutputFile[]> {
-    const paths = (await browse(source, directoriesOf(this.task))).map(({ path }) => path);
+  private async findFiles(source: FileSource, run: TaskJson, isOver: boolean): Promise<OutputFile[]> {
+    const paths = (await browse(source, directoriesOf(run))).map(({ path }) => path);
     const files = STREAMS.flatMap((stream) => {
       const path = paths.find((one) => one.endsWith(`/${stream}`));
       return path === undefined ? [] : new OutputFile(stream, path, paths.includes(`${path}.1`));

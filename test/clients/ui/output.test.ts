@@ -1,6 +1,6 @@
 /** The output and the files of tasks in a real browser: the pages tell loading, empty, cut and missing apart. */
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test, type TestContext } from 'node:test';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -16,6 +16,8 @@ describe('output in the web UI', { skip: NO_BROWSER }, () => {
   before(async () => {
     ground = await openGround();
     const masterFlags = [
+      '--work-dir',
+      join(ground.directory, 'master'),
       '--max-completed-tasks-per-framework',
       '3',
       '--history-dir',
@@ -205,5 +207,20 @@ describe('output in the web UI', { skip: NO_BROWSER }, () => {
     await page.getByRole('link', { name: 'sandbox' }).click();
     await page.getByRole('link', { name: 'empty' }).click();
     await text.getByText('Empty file.').waitFor();
+  });
+
+  test('the logs of a service go on after its agent has restarted it without a master', async (t) => {
+    const crash = join(ground.directory, 'crash');
+    const command = `echo run $METE_RESTARTS; until rm ${crash} 2>/dev/null; do sleep 0.1; done`;
+    await submit('db', `test $METE_RESTARTS = 0 || touch ${crash}.again; ${command}`, { restart: 'always' });
+    const page = await open(t, 'jobs/db/logs');
+    await output(page).getByText('run 0').waitFor();
+
+    await cluster.restartMaster(undefined, async () => {
+      writeFileSync(crash, '');
+      await waitFor('a restart', () => existsSync(`${crash}.again`));
+    });
+    await output(page).getByText('run 1').waitFor();
+    assert.equal(await output(page).getByText('run 0').count(), 1);
   });
 });

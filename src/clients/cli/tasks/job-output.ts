@@ -16,7 +16,7 @@ import { tasksOfJob } from '../../common/task-lists.js';
 import type { MasterClient } from '../master-client.js';
 import { ArrayWatch, isArray } from './array-watch.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
-import { type Output, outputReader } from './output-reader.js';
+import { type Output, runsReader } from './output-reader.js';
 import { hasStarted, noSandbox, removedText, sandboxOn, TaskAgents } from './sandbox.js';
 import { runLookupOf } from './task-runs.js';
 import { WholeOutput } from './whole-output.js';
@@ -55,7 +55,7 @@ export interface FollowedJob {
 interface Followed {
   task: TaskJson;
   readonly start: FollowedJob['start'];
-  readers: (() => Promise<boolean>)[] | null;
+  readers: ReturnType<typeof runsReader>[] | null;
   readonly sources: LineSource[];
   failures: number;
   isDone: boolean;
@@ -183,14 +183,15 @@ class LineFollower implements Follower {
     this.tasks.set(task.id, { task, start, readers: null, sources: [], failures: 0, isDone });
   }
 
-  private async readersOf({ task, start, sources }: Followed): Promise<(() => Promise<boolean>)[]> {
+  private async readersOf({ task, start, sources }: Followed): Promise<ReturnType<typeof runsReader>[]> {
     const { streams, open, signal } = this.options;
-    const sandbox = sandboxOn(await this.agents.filesOf(task), task);
+    const files = await this.agents.filesOf(task);
     return streams.map((name) => {
       const source = open(task, name);
       sources.push(source);
-      return outputReader({
-        sandbox,
+      return runsReader({
+        files,
+        hasAllRuns: start === undefined,
         name,
         tail: start?.tail,
         sinceMs: start?.sinceMs,
@@ -225,7 +226,7 @@ class LineFollower implements Follower {
     try {
       followed.readers ??= await this.readersOf(followed);
       const exists: boolean[] = [];
-      for (const read of followed.readers) exists.push(await read());
+      for (const read of followed.readers) exists.push(await read(task));
       if (isOver && exists[this.options.streams.indexOf('stdout')] === false) await this.reportAbsentOutput(followed);
       followed.isDone = isOver;
     } catch (error) {

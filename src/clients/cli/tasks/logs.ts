@@ -18,7 +18,7 @@ import type { LineSource } from '../../../platform/system/line-merger.js';
 import { isArray } from './array-watch.js';
 import { type FollowedJob, followJob } from './job-output.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
-import { type Output, outputReader } from './output-reader.js';
+import { type Output, type RunsOutput, runsReader } from './output-reader.js';
 import { hasStarted, noSandbox, removedText, type Sandbox, sandboxOn, TaskAgents } from './sandbox.js';
 import { findRuns, type Lookup } from './task-runs.js';
 import { WholeOutput } from './whole-output.js';
@@ -41,9 +41,9 @@ const MAX_PAUSE_MS = 1000;
 const MAX_FAILURES = 30;
 
 /** Prints new output until the task has ended. Returns whether there was a file. */
-async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise<boolean> {
+async function follow(output: RunsOutput, taskNow: () => TaskJson, hasEnded: () => Promise<boolean>): Promise<boolean> {
   let isNew = false;
-  const read = outputReader({
+  const read = runsReader({
     ...output,
     write: (bytes) => {
       isNew = true;
@@ -57,7 +57,7 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
       // Checked before the read, so that the read includes all output.
       const isOver = !isNew && (await hasEnded());
       isNew = false;
-      const exists = await read();
+      const exists = await read(taskNow());
       if (isOver) return exists;
       failures = 0;
     } catch (error) {
@@ -190,8 +190,9 @@ async function printTask(
 ): Promise<number> {
   const sandbox = sandboxOn(await agents.filesOf(record), record);
   let isEmpty = true;
-  const output: Output = {
-    sandbox,
+  const output: RunsOutput = {
+    files: sandbox.files,
+    hasAllRuns: text === record.id && flags.tail === undefined && flags.since === undefined,
     name: flags.stderr === true ? 'stderr' : 'stdout',
     ...startOf(flags),
     write: (bytes) => {
@@ -201,12 +202,15 @@ async function printTask(
   };
   let last: TaskJson = record;
   const hasEnded = async (): Promise<boolean> => {
+    // The task of a previous run may go on with a later run.
+    if (flags.previous === true && isTerminal(record.state)) return true;
+
     const task = await taskAgain(request, record);
     if (task === 'awaited') return false;
     if (task !== null) last = task.record;
     return task?.isActive !== true;
   };
-  const reading = flags.follow === true ? follow(output, hasEnded) : outputReader(output)();
+  const reading = flags.follow === true ? follow(output, () => last, hasEnded) : runsReader(output)(record);
   const exists = await reading.catch((error: unknown) => {
     if (error instanceof MeteError && error.code === 'NOT_FOUND' && error.field === 'agent') return false;
     throw error;

@@ -1,8 +1,11 @@
 /** Reads the output of a task from its agent: from its start, its last lines or a time, and then what is new. */
+import { MeteError } from '../../../base/errors.js';
 import { LogReader } from '../../../platform/http/log-reader.js';
 import type { TakeData } from '../../../platform/http/read-remote-file.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
+import { awaitsRunId, runIdOf, runsAfter, runsOf } from '../../columns/tasks.js';
 import type { AgentFiles } from './agent-files.js';
-import type { Sandbox } from './sandbox.js';
+import { type Sandbox, sandboxOn } from './sandbox.js';
 
 const LINE_END = 10;
 const CHUNK_BYTES = 64 * 1024;
@@ -102,5 +105,33 @@ export function outputReader(output: Output): () => Promise<boolean> {
     }
     await reader.read(write, end);
     return true;
+  };
+}
+
+export interface RunsOutput extends Omit<Output, 'sandbox'> {
+  readonly files: AgentFiles;
+  /** Whether it begins with the first run of the task, instead of the latest. */
+  readonly hasAllRuns: boolean;
+}
+
+/** As `outputReader`, but goes on with the next run if the task was restarted. Pass it the task's present record. */
+export function runsReader({ files, hasAllRuns, ...output }: RunsOutput): (task: TaskJson) => Promise<boolean> {
+  let present: { readonly run: TaskJson; readonly read: () => Promise<boolean> } | null = null;
+  return async (task) => {
+    if (awaitsRunId(task)) return false;
+
+    const run = runsOf(task).at(hasAllRuns ? 0 : -1)!;
+    present ??= { run, read: outputReader({ ...output, sandbox: sandboxOn(files, run) }) };
+    if (runIdOf(present.run) === undefined) present = { ...present, run };
+
+    for (const next of runsAfter(present.run, task)) {
+      // The agent keeps only the latest sandboxes of an instance.
+      await present.read().catch((error: unknown) => {
+        if (!(error instanceof MeteError && error.code === 'NOT_FOUND')) throw error;
+      });
+      const whole = { ...output, tail: undefined, sinceMs: undefined };
+      present = { run: next, read: outputReader({ ...whole, sandbox: sandboxOn(files, next) }) };
+    }
+    return present.read();
   };
 }

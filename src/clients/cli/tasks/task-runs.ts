@@ -6,6 +6,7 @@ import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { hasEnded, instanceTasks } from '../../columns/jobs.js';
+import { runsOf } from '../../columns/tasks.js';
 import { instanceRuns, instancesOf, pastTasks, type RunLookup, taskOfInstance } from '../../common/runs.js';
 import type { CommandContext } from '../context.js';
 import { jobOfText, noTaskError, tasksRefusal } from '../lookup/job-tasks.js';
@@ -100,7 +101,10 @@ async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
     const tasks = await instanceRuns(runLookupOf(lookup), text, null);
     return { tasks, count: tasks.length };
   }
-  if (isPrevious) return { tasks: before === undefined ? [] : [before], count: null };
+  if (isPrevious) {
+    const runs = [before, latest].flatMap((task) => (task === undefined ? [] : runsOf(task)));
+    return { tasks: runs.slice(-2, -1), count: null };
+  }
   if (latest !== undefined && ![latest.id, latest.name].includes(text)) {
     // The text names a framework. The output of a detached module is that of its driver, not of its latest task.
     const [driver] = await runsCalled(lookup, `${latest.framework_id}-driver`);
