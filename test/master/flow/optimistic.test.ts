@@ -82,11 +82,11 @@ test('a waiting ACCEPT wins when the other offer becomes optimistic, and later c
   const mine = task('mine', held);
   holder.launch(held, mine).send({ type: 'KILL', taskId: mine.taskId }).send({ type: 'RECONCILE' });
   agent.take();
-  assert.deepEqual(ends(holder), []);
+  assert.deepEqual(ends(holder), ['TASK_STAGING REASON_RECONCILIATION']);
 
   world.advance(10_000);
   assert.deepEqual(agent.types(), ['RUN_TASK', 'KILL_TASK']);
-  assert.deepEqual(ends(holder), ['TASK_STAGING REASON_RECONCILIATION']);
+  assert.deepEqual(ends(holder), []);
   assert.equal(other.take('RESCIND').length, 1);
 });
 

@@ -32,6 +32,8 @@ function lateLaunch(request = {}) {
     world,
     paused,
     array,
+    held,
+    agent,
     finish,
     launch: () => paused.launch(held, task('mine', held, 'cpus:2')),
     launched: () => agent.take('RUN_TASK').map((run) => run.task.taskId),
@@ -58,6 +60,36 @@ test('a late launch is lost after 10 s, which frees what it holds', () => {
 
   world.advance(1200);
   assert.deepEqual([launched(), ends(), array.offers().length], [[], LOST, 1]);
+});
+
+test('a task that fits starts beside one that waits, and calls about either are answered', () => {
+  const { world, agent, paused, held, finish, launched } = lateLaunch();
+  paused.launch(held, task('large', held, 'cpus:2'), task('small', held, 'cpus:1'));
+  paused.send({ type: 'KILL', taskId: 'small' });
+  finish('a0');
+  assert.deepEqual([launched(), agent.take('KILL_TASK').length], [['small'], 1]);
+
+  paused.send({ type: 'MESSAGE', agentId: agent.id, executorId: 'small', data: new Uint8Array(1) });
+  assert.equal(agent.take('FRAMEWORK_TO_EXECUTOR').length, 1);
+
+  const states = () => paused.statuses().map(({ taskId, state }) => `${taskId} ${state}`);
+  for (const tasks of [[], [{ taskId: 'small' }, { taskId: 'large' }]]) {
+    paused.send({ type: 'RECONCILE', tasks });
+    assert.deepEqual(states(), ['small TASK_STAGING', 'large TASK_STAGING']);
+  }
+
+  finish('a1');
+  finish('a2');
+  world.advance(10_000);
+  assert.deepEqual([launched(), states()], [['large'], []]);
+});
+
+test('the tasks of a late launch together get no more than its offer', () => {
+  const { paused, held, finish, launched, ends } = lateLaunch();
+  paused.launch(held, task('large', held, 'cpus:4'), task('small', held, 'cpus:1'));
+  finish('a0');
+  finish('a1');
+  assert.deepEqual([launched(), ends()], [['small'], LOST]);
 });
 
 test('what a late launch holds is freed with its framework', () => {

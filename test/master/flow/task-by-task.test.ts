@@ -247,11 +247,15 @@ test('the filter of an ACCEPT does not hide the resources that a lost task wante
   holder.send({ type: 'REVIVE' });
   holder.accept([held], [launch(cpus('a', held, 3), cpus('b', held, 1))], 600);
   world.advance(WAIT_MS);
-  assert.deepEqual(cpusOf(holder.offers()), [0]);
+  assert.deepEqual(ends(holder), [`b ${LOST}`]);
 
   finish();
   world.advance(2000);
-  assert.deepEqual(cpusOf(holder.offers()), [1]);
+  const offered = holder.offers().map((offer) => resourcesFromMessages(offer.resources));
+  assert.deepEqual(
+    offered.map((one) => [one.amount('cpus'), one.amount('mem')]),
+    [[1, 4032]],
+  );
 });
 
 test('a task on a rescinded offer cannot forge the labels of the master', () => {

@@ -2,7 +2,7 @@
  * Handles an ACCEPT of optimistic or rescinded offers. Its tasks start as far as they fit (fit.ts). The resources that
  * they need may also be in another framework's exclusive offer, which takes precedence. In that case the ACCEPT waits
  * until the exclusive offer is answered or becomes optimistic, for `EXCLUSIVE_MS` at most. Within the same time, it
- * also waits for the tasks that have taken its resources (paused-launches.ts).
+ * also waits for the tasks that have taken its resources (paused-launches.ts), but only with the parts that need them.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
@@ -23,6 +23,7 @@ import { explainMisfits, type Fit, fitOperations, type Free, type Misfit } from 
 import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
 import { holdFor, isSpokenFor, releaseHeld, usedByOthers } from './paused-launches.js';
 import type { WaitingAccept } from './records.js';
+import { withoutFilter } from './revived-accepts.js';
 
 export type CallHandler = (
   state: MasterState,
@@ -64,11 +65,18 @@ export function acceptOptimistic(
 
   optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
   framework.offerState.accepts.add(accept);
-  for (const { taskId } of tasksIn(call)) framework.offerState.acceptOfTask.set(taskId, accept);
+  for (const { taskId } of tasksIn(accept.call)) framework.offerState.acceptOfTask.set(taskId, accept);
 }
 
 function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof tasksOf> {
   return operations.flatMap(tasksOf);
+}
+
+/** The executor of a command has the id of its task. */
+function executorIdsIn({ operations = [] }: MessageOf<'ACCEPT'>): string[] {
+  return operations.flatMap((operation) => {
+    return tasksOf(operation).map((task) => (operation.launchGroup ?? task).executor?.executorId ?? task.taskId);
+  });
 }
 
 /**
@@ -90,8 +98,12 @@ export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandl
     const { framework } = accept.offer;
     framework.offerState.accepts.delete(accept);
     for (const { taskId } of tasksIn(accept.call)) framework.offerState.acceptOfTask.delete(taskId);
-    if (state.frameworks.has(framework.id))
-      for (const call of accept.laterCalls) handle(state, framework, call, effects);
+  }
+
+  // A later call that still has to wait is queued again.
+  for (const { offer, laterCalls } of waiting) {
+    if (!state.frameworks.has(offer.framework.id)) continue;
+    for (const call of laterCalls.splice(0)) handle(state, offer.framework, call, effects);
   }
 }
 
@@ -136,9 +148,14 @@ function performOrWait(
     accept.awaitsTasks ||= hopeful.length > forOffers.length;
 
     if (hopeful.length > 0) {
-      if (hopeful.some(({ excess }) => excess.size > 0)) optimistic.awaitingQuota.add(agent);
+      // A task that waits for an offer keeps its precedence over later tasks, since the answer usually comes at once.
+      const waiting = accept.awaitsOffers ? hopeful : performOthers(state, accept, fit, hopeful, effects);
+      if (waiting.length === 0) return true;
+
+      if (waiting.some(({ excess }) => excess.size > 0)) optimistic.awaitingQuota.add(agent);
       if (accept.awaitsTasks) {
-        const wanted = hopeful.reduce((sum, { cost, excess }) => (excess.size > 0 ? sum : sum.plus(cost)), fit.needed);
+        const needed = accept.awaitsOffers ? fit.needed : Resources.EMPTY;
+        const wanted = waiting.reduce((sum, { cost, excess }) => (excess.size > 0 ? sum : sum.plus(cost)), needed);
         holdFor(state, accept, intersection(wanted, availableOn(state, agent)).nonShared());
       }
       armOptimistic(state, untilMs, effects);
@@ -146,10 +163,43 @@ function performOrWait(
     }
   }
 
-  const isAllLost = fit.misfits.length > 0 && fit.operations.every((one) => one.launch?.taskInfos.length === 0);
-  if (!isAllLost) performFit(state, accept, fit, effects);
-  if (fit.misfits.length > 0) refuseMisfits(state, offer, fit, effects);
+  if (fit.misfits.length === 0 || hasOperations(fit)) performFit(state, accept, fit, effects);
+  refuseMisfits(state, offer, fit.misfits, effects);
   return true;
+}
+
+function hasOperations({ operations }: Fit): boolean {
+  return operations.some(({ launch }) => launch?.taskInfos.length !== 0);
+}
+
+/** Performs what fits, and rejects what cannot. Reduces the call to the `hopeful` misfits that remain, and returns them. */
+function performOthers(
+  state: MasterState,
+  accept: WaitingAccept<Offer>,
+  fit: Fit,
+  hopeful: readonly Misfit[],
+  effects: MasterEffect[],
+): Misfit[] {
+  const { call, offer } = accept;
+  if (hasOperations(fit)) {
+    performFit(state, accept, fit, effects);
+    accept.call = withoutFilter(call);
+    accept.offer = { ...offer, resources: offer.resources.minus(fit.needed) };
+  }
+
+  // The tasks that have started may have left too little of the offers. Only a valid part can be a misfit.
+  const nothing = { onAgent: Resources.EMPTY, returned: [] };
+  const isValid = ({ operations }: Misfit): boolean => {
+    return fitOperations(state, accept.offer, operations, nothing).misfits.length > 0;
+  };
+  const waiting = new Set(hasOperations(fit) ? hopeful.filter(isValid) : hopeful);
+  const hopeless = fit.misfits.filter((misfit) => !waiting.has(misfit));
+  refuseMisfits(state, offer, hopeless, effects);
+
+  accept.call = { ...accept.call, operations: [...waiting].flatMap(({ operations }) => operations) };
+  const left = new Set(tasksIn(accept.call).map(({ taskId }) => taskId));
+  for (const { taskId } of tasksIn(call)) if (!left.has(taskId)) offer.framework.offerState.acceptOfTask.delete(taskId);
+  return [...waiting];
 }
 
 /** The misfits of a call that would fit if so much were free. */
@@ -232,7 +282,9 @@ function performFit(
   allocator.optimistic.refuse({ ...offer, resources: declined }, lastingFromNow(state, call.filters ?? {}));
 }
 
-function refuseMisfits(state: MasterState, offer: Offer, { misfits }: Fit, effects: MasterEffect[]): void {
+function refuseMisfits(state: MasterState, offer: Offer, misfits: readonly Misfit[], effects: MasterEffect[]): void {
+  if (misfits.length === 0) return;
+
   const { framework } = offer;
   const causeOf = explainMisfits(offer);
   warn(effects, 'ACCEPT lost a race for its offers', { framework: framework.id, reason: causeOf(misfits[0]!) });
@@ -256,13 +308,13 @@ export function acceptBefore({ offerState }: Framework, call: SchedulerCall): Wa
       return ofAny([call]);
     case 'ACCEPT':
       return ofAny(tasksIn(call));
-    case 'RECONCILE':
-      return call.tasks?.length ? ofAny(call.tasks) : [...accepts][0];
     case 'RECONCILE_OPERATIONS':
       return [...accepts][0];
     case 'MESSAGE':
     case 'SHUTDOWN':
-      return [...accepts].find(({ offer }) => offer.agentId === call.agentId);
+      return [...accepts].find((accept) => {
+        return accept.offer.agentId === call.agentId && executorIdsIn(accept.call).includes(call.executorId);
+      });
     default:
       return undefined;
   }

@@ -33,10 +33,10 @@ export interface OfferState<Offer> {
  * listed as open.
  */
 export interface WaitingAccept<Offer> {
-  /** Replaced if the framework's filters are removed meanwhile (revived-accepts.ts). */
+  /** The parts that still wait. The filter is removed if the framework's filters are (revived-accepts.ts). */
   call: MessageOf<'ACCEPT'>;
-  /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
-  readonly offer: Offer;
+  /** A copy of one accepted offer. Its `resources` are what the started parts have left of all accepted offers. */
+  offer: Offer;
   readonly untilMs: number;
   /** Whether it needs resources that are in exclusive offers. */
   awaitsOffers: boolean;

@@ -6,7 +6,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { findAcceptable } from '../offers/offer-table.js';
 import type { Framework, MasterState } from '../state.js';
 
-function withoutFilter(call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
+export function withoutFilter(call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   return { ...call, filters: { refuseSeconds: 0 } };
 }
 
