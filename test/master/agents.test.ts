@@ -284,7 +284,7 @@ test('[B39] an agent that disconnects while draining is not drained before its t
     assert.deepEqual(states(), ['DRAINING', 0]);
     framework.take();
     agent.update(framework.id, agent.status('t', 'TASK_KILLED'));
-    framework.acknowledge(framework.statuses()[0]!);
+    assert.deepEqual(framework.statuses(), [], 'it has got TASK_LOST');
     assert.deepEqual(states(), markGone ? [undefined, 1] : ['DRAINED', 0]);
   }
 });

@@ -70,9 +70,66 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     world.advance(60_000);
     again.update(framework.id, again.status('t', 'TASK_FINISHED'));
     assert.deepEqual(again.take('KILL_TASK'), []);
-    assert.deepEqual(states(), ['t TASK_LOST', 't TASK_RUNNING', 't TASK_FINISHED']);
+    assert.deepEqual(states(), ['t TASK_LOST', 't TASK_FINISHED']);
+  });
+
+  for (const end of ['TASK_FAILED', 'TASK_KILLED', 'TASK_LOST', 'TASK_GONE'] as const) {
+    for (const isRetried of [false, true]) {
+      test(`a lost task whose agent was ${name} returns as ${end}; retried: ${isRetried}`, () => {
+        const { world, framework, agent, states, comeBack } = scene();
+        lose(world, agent);
+        states();
+        if (isRetried) launched(world, framework, world.agent(), 'retry');
+
+        const status = agent.status('t', end);
+        const again = comeBack({ state: end, statusUpdateState: end, statusUpdateUuid: status.uuid });
+        again.update(framework.id, status);
+        if (end === 'TASK_FAILED' && !isRetried) return assert.deepEqual(states(), ['t TASK_FAILED']);
+
+        // The agent resends the status if the acknowledgement was lost.
+        again.update(framework.id, status);
+        assert.deepEqual([states(), again.take('STATUS_UPDATE_ACKNOWLEDGEMENT').length], [[], 2]);
+      });
+    }
+  }
+
+  test(`a task whose agent was ${name} twice is lost once`, () => {
+    const { world, agent, states, comeBack } = scene();
+    lose(world, agent);
+    lose(world, comeBack());
+    assert.deepEqual(states(), ['t TASK_LOST']);
   });
 }
+
+test('a lost task is not lost again when its agent is marked gone', () => {
+  const { world, agent, states } = scene();
+  LOSSES.unreachable!(world, agent);
+  world.operator({ type: 'MARK_AGENT_GONE', agentId: agent.id });
+  assert.deepEqual([world.state.goneAgents.size, states()], [1, ['t TASK_LOST']]);
+});
+
+for (const reconciles of [false, true]) {
+  test(`only a framework that has learned of a task's return gets its TASK_KILLED; reconciles: ${reconciles}`, () => {
+    const { world, framework, agent, states, comeBack } = scene();
+    LOSSES.disconnected!(world, agent);
+    const again = comeBack();
+    if (reconciles) framework.send({ type: 'RECONCILE' });
+    assert.deepEqual(states(), reconciles ? ['t TASK_LOST', 't TASK_RUNNING'] : ['t TASK_LOST']);
+
+    launched(world, framework, again, 'retry');
+    again.update(framework.id, again.status('t', 'TASK_KILLED'));
+    assert.deepEqual(states(), reconciles ? ['t TASK_KILLED'] : []);
+  });
+}
+
+test('a retry with the id of the lost task gets its statuses', () => {
+  const { world, framework, agent, states } = scene();
+  LOSSES.disconnected!(world, agent);
+  const other = world.agent();
+  launched(world, framework, other, 't');
+  other.update(framework.id, other.status('t', 'TASK_KILLED'));
+  assert.equal(states().at(-1), 't TASK_KILLED');
+});
 
 test('a lost task that returns before its retry is killed when the retry is launched', () => {
   const { world, framework, agent, comeBack } = scene();

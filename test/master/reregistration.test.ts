@@ -106,9 +106,9 @@ test('[B29] running tasks that the master had removed are added again', () => {
   assert.equal(framework.statuses()[0]?.state, 'TASK_LOST');
   const frameworks = [world.state.frameworks.get(framework.id)!.info];
   reregisterAgent(world, agent, { tasks: [running(framework, agent, 't')], frameworks });
-  const [status] = framework.statuses();
-  assert.equal(status?.state, 'TASK_RUNNING');
-  assert.equal(status.reason, 'REASON_AGENT_REREGISTERED');
+  assert.deepEqual(framework.statuses(), []);
+  framework.send({ type: 'RECONCILE' });
+  assert.equal(framework.statuses()[0]?.state, 'TASK_RUNNING');
   assert.equal(world.state.frameworks.get(framework.id)!.completedTasks.size, 0);
   assert.equal(world.state.frameworks.get(framework.id)!.tasks.size, 1);
 });

@@ -28,7 +28,7 @@ import {
   removeFramework,
   silenceTimerFired,
 } from './frameworks/frameworks.js';
-import { kill } from './tasks/kill.js';
+import { kill } from './tasks/kill-call.js';
 import { launchTooLong } from './tasks/launch.js';
 import { respondToInverseOffers } from './offers/inverse-offers.js';
 import { decline } from './offers/offers.js';

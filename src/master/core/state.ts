@@ -126,12 +126,10 @@ export interface Framework {
 export interface Losses {
   /** The number of the framework's ACCEPT calls with launches. */
   accepts: number;
-  /** For each task that has not returned: `accepts` at the time of the report. The oldest are evicted. */
+  /** For each of them: `accepts` at the time of the report. The oldest are evicted. */
   readonly reported: Map<TaskId, number>;
   /** Those that have returned, and run until the framework's next launch. */
   readonly returned: Set<Task>;
-  /** Those that have returned, and stay lost for the framework. */
-  readonly writtenOff: Set<Task>;
 }
 
 export interface Agent {

@@ -128,6 +128,8 @@ function subscribed(state: FrameworkModelState, at: number, id: FrameworkId, eff
   if (state.id !== null && state.id !== id) state.complaints.push(`id ${state.id} became ${id}`);
   state.id = id;
   state.subscribed = true;
+  // This may be another master, which does not know what the former one has reported.
+  for (const record of state.tasks.values()) record.isLost = false;
   if (state.config.policy !== 'manual') reconcile(state, at, effects);
   actOnTimer(state, at, 'subscribed', effects);
 }

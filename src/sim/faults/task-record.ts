@@ -3,7 +3,8 @@
  * different ends, an old update after a newer one. Some exceptions are correct. A task that was lost with its agent may
  * reappear if its framework is not partition-aware (TASK_LOST from the master). So may a task that the master did not
  * know for a while (TASK_UNKNOWN), and one whose agent an operator has marked gone, after the registry has pruned that
- * entry. Reconciliation of a finished and forgotten task returns that it is unknown.
+ * entry. Reconciliation of a finished and forgotten task returns that it is unknown. The master that has reported a task
+ * as lost sends nothing more about it, except for its result and for answers to reconciliation.
  */
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.js';
@@ -18,6 +19,8 @@ export interface TaskRecord {
   state: TaskState;
   /** The terminal status update. */
   end: TaskStatus | null;
+  /** Whether the master has reported it as lost with its agent since the latest subscription. */
+  isLost: boolean;
   /** Uuids of its updates in the order of their first arrival. */
   readonly uuids: string[];
 }
@@ -30,6 +33,7 @@ export function recordLaunch(records: Map<TaskId, TaskRecord>, task: TaskInfo, a
     launchedMs: at,
     state: 'TASK_STAGING',
     end: null,
+    isLost: false,
     uuids: [],
   });
 }
@@ -55,12 +59,22 @@ export function recordStatus(records: Map<TaskId, TaskRecord>, status: TaskStatu
   }
   const { end } = record;
   if (end !== null && isReconciliation(status)) return null;
-  if (end !== null && !mayReappear(end) && end.state !== status.state) {
+  const isSecondReport = record.isLost && status.reason !== 'REASON_RECONCILIATION' && !isResult(status);
+  if (end !== null && (isSecondReport || (!mayReappear(end) && end.state !== status.state))) {
     return `${end.state} (${end.source ?? '?'} ${end.reason ?? '-'}) was followed by ${what}`;
   }
   record.state = status.state;
+  record.isLost = isLossOfAgent(status);
   record.end = isTerminal(status.state) || status.state === 'TASK_UNKNOWN' ? status : null;
   return null;
+}
+
+function isResult({ state }: TaskStatus): boolean {
+  return state === 'TASK_FINISHED' || state === 'TASK_FAILED';
+}
+
+function isLossOfAgent({ state, reason }: TaskStatus): boolean {
+  return state === 'TASK_LOST' && (reason === 'REASON_AGENT_DISCONNECTED' || reason === 'REASON_AGENT_REMOVED');
 }
 
 /** A reconciliation response about a task that the master has forgotten. */

@@ -27,7 +27,8 @@ import { removeInverseOffer, withdrawInverseOffer } from '../offers/inverse-offe
 import { invalidateOffers } from '../offers/offers.js';
 import { info, warn } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
-import { masterStatus, reportStatus } from '../tasks/master-statuses.js';
+import { reportStatus } from '../tasks/lost-tasks.js';
+import { masterStatus } from '../tasks/master-statuses.js';
 import { addSums } from '../resource-sums.js';
 import { AgentList } from './agent-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';

@@ -19,7 +19,8 @@ import { scheduleRegistryGc } from './registry-gc.js';
 import { beginTransition, endTransition } from './transitions.js';
 import { info, toFramework, warn } from '../send.js';
 import type { Agent, MasterState, Task } from '../state.js';
-import { lossState, masterStatus, forwardedState, reportStatus } from '../tasks/master-statuses.js';
+import { reportStatus } from '../tasks/lost-tasks.js';
+import { lossState, masterStatus, forwardedState } from '../tasks/master-statuses.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { addSums } from '../resource-sums.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
@@ -165,7 +166,7 @@ export function endUnreachableTask(
   updateTask(state, task, status);
   framework.unreachableTasks.delete(taskId);
   framework.completedTasks.add(task);
-  toFramework(framework, { type: 'UPDATE', status }, effects);
+  reportStatus(framework, status, effects);
 }
 
 /**

@@ -13,10 +13,10 @@ import { taskAdded } from '../changes.js';
 import { recordEnd } from '../ended-tasks.js';
 import type { MasterEffect } from '../events.js';
 import { addExecutor, executorOf, removeExecutor } from '../tasks/executors.js';
-import { toAgent, toFramework } from '../send.js';
+import { toAgent } from '../send.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { awaitAcknowledgement, statusUpdate } from '../tasks/status-updates.js';
-import { noteReturn } from '../tasks/lost-tasks.js';
+import { noteReturn, reportStatus } from '../tasks/lost-tasks.js';
 import { masterStatus, forwardedState, repeatedStatus } from '../tasks/master-statuses.js';
 import {
   addTask,
@@ -80,7 +80,7 @@ export function addReportedTask(
   }
   takeOverPast(state, task, reported, agent);
   taskAdded(state, task);
-  noteReturn(task, reported, effects);
+  noteReturn(task, effects);
   return task;
 }
 
@@ -116,7 +116,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
-  if (task.framework.losses.writtenOff.has(task)) return;
+  // The agent resends the result of a task that was reported as lost.
+  if (task.framework.losses.reported.has(task.id)) return;
 
   const { id: taskId, framework, agentId, executorId, statuses } = task;
   const reason = 'REASON_AGENT_REREGISTERED';
@@ -124,7 +125,7 @@ export function sendReregisteredStatus(state: MasterState, task: Task, message: 
   // Repeat the state that the framework last received. The task may have a newer state, but sending that would overtake
   // the status updates that the agent has yet to deliver.
   const detail = { taskId, state: forwardedState(task), reason, message, ...placement } as const;
-  toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
+  reportStatus(framework, masterStatus(state, detail), effects);
 }
 
 /**
@@ -171,7 +172,7 @@ export function missingTasks(state: MasterState, agent: Agent, call: Call, effec
 /** Removes an ended task that its agent no longer reports, and sends the task's terminal state to the framework. */
 function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[]): void {
   const status = repeatedStatus(state, task, task.state, 'Reconciliation: task has ended');
-  toFramework(task.framework, { type: 'UPDATE', status }, effects);
+  reportStatus(task.framework, status, effects);
   removeTask(state, task);
 }
 
@@ -221,7 +222,7 @@ export function dropMissingExecutors(state: MasterState, agent: Agent, call: Cal
 /**
  * Adds back the tasks and executors that the agent reports, but that the master has removed. The master removes them
  * when the agent stays disconnected, if their framework has not enabled checkpointing.
- * - A running task's resources count as allocated again, and its framework is notified (unlike in Mesos).
+ * - A running task's resources count as allocated again, and its framework is notified unless it was told TASK_LOST.
  * - An ended task is added too, unless its terminal status has been acknowledged. The agent has yet to deliver that
  *   status, and until then a framework that asks about the task must not be told that it is gone.
  */

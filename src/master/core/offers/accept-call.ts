@@ -16,7 +16,8 @@ export function acceptOffers(
   effects: MasterEffect[],
 ): void {
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
-  if (call.operations.some((operation) => tasksOf(operation).length > 0)) noteLaunch(framework, effects);
+  const tasks = call.operations.flatMap(tasksOf);
+  if (tasks.length > 0) noteLaunch(framework, tasks, effects);
 
   const gang = gangOf(state, call.offerIds);
   if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);

@@ -3,36 +3,67 @@
  * run twice. Others never retry, and need the result. The master cannot tell a retry from other work, so it kills such
  * a task as soon as the framework has launched anything since the report, and lets it run until then.
  *
- * A task that is killed at its return, or that has ended with its agent, is **written off**: the framework gets no
- * further status unless the task has finished. A second failure would make the framework retry a second time.
+ * For the framework, TASK_LOST stays the end of the task, since a second end would make it retry a second time. It gets
+ * no further status but a **result**: TASK_FINISHED, or TASK_FAILED while it has launched nothing. Only a framework that
+ * reconciles learns that the task runs again; it then gets all statuses.
  */
-import type { ReportedTask } from '../../../protocol/messages/agent.js';
-import type { TaskStatus } from '../../../protocol/messages/task.js';
+import type { TaskInfo, TaskState, TaskStatus } from '../../../protocol/messages/task.js';
+import type { TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
-import { info } from '../send.js';
+import { evictOldest } from '../history.js';
+import { info, toFramework } from '../send.js';
 import type { Framework, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
 import { killTask } from './kill.js';
 
-/** Call it for each task that an agent reports, and that the master did not have. */
-export function noteReturn(task: Task, { statuses }: ReportedTask, effects: MasterEffect[]): void {
-  const { losses } = task.framework;
-  const acceptsAtReport = losses.reported.get(task.id);
-  if (acceptsAtReport === undefined) return;
+/** How many lost tasks of a framework the master recognizes if they return. An entry takes about 100 bytes. */
+const MAX_REPORTED_LOSSES = 100_000;
 
-  losses.reported.delete(task.id);
-  if (hasReleasedResources(task.state)) {
-    if (statuses?.at(-1)?.reason === 'REASON_AGENT_RESTARTED') losses.writtenOff.add(task);
-  } else if (acceptsAtReport === losses.accepts) losses.returned.add(task);
-  else {
-    losses.writtenOff.add(task);
-    killDuplicate(task, effects);
-  }
+/** Whether the framework must not be told this state of a task. */
+export function isWithheld({ losses }: Framework, taskId: TaskId, state: TaskState): boolean {
+  const acceptsAtReport = losses.reported.size === 0 ? undefined : losses.reported.get(taskId);
+  if (acceptsAtReport === undefined || state === 'TASK_FINISHED') return false;
+  return state !== 'TASK_FAILED' || acceptsAtReport !== losses.accepts;
 }
 
-/** Call it when a framework launches tasks. */
-export function noteLaunch({ losses }: Framework, effects: MasterEffect[]): void {
+/** Sends a status of the master that the framework has not asked for, unless that status is withheld. */
+export function reportStatus(framework: Framework, status: TaskStatus, effects: MasterEffect[]): void {
+  if (!isWithheld(framework, status.taskId, status.state)) sendStatus(framework, status, effects);
+}
+
+/** Sends a status of the master. A TASK_LOST is remembered, because the task may still run. */
+export function sendStatus(framework: Framework, status: TaskStatus, effects: MasterEffect[]): void {
+  toFramework(framework, { type: 'UPDATE', status }, effects);
+
+  const { reported, accepts } = framework.losses;
+  if (status.state !== 'TASK_LOST' || framework.link === null) return;
+  if (reported.has(status.taskId) || framework.tasks.has(status.taskId)) return;
+
+  reported.set(status.taskId, accepts);
+  evictOldest(reported, MAX_REPORTED_LOSSES);
+}
+
+/** Call it for each task that an agent reports, and that the master did not have. */
+export function noteReturn(task: Task, effects: MasterEffect[]): void {
+  const { losses } = task.framework;
+  const acceptsAtReport = losses.reported.get(task.id);
+  if (acceptsAtReport === undefined || hasReleasedResources(task.state)) return;
+
+  if (acceptsAtReport === losses.accepts) losses.returned.add(task);
+  else killDuplicate(task, effects);
+}
+
+/** Call it before a reconciliation of the task is answered. */
+export function noteReconciled(task: Task): void {
+  const { reported, returned } = task.framework.losses;
+  if (returned.has(task) && !hasReleasedResources(task.state)) reported.delete(task.id);
+}
+
+/** Call it when a framework launches tasks. They may have the ids of lost tasks. */
+export function noteLaunch(framework: Framework, tasks: readonly TaskInfo[], effects: MasterEffect[]): void {
+  const { losses } = framework;
   losses.accepts++;
+  if (losses.reported.size > 0) for (const { taskId } of tasks) losses.reported.delete(taskId);
   if (losses.returned.size === 0) return;
 
   for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(task, effects);
@@ -42,9 +73,4 @@ export function noteLaunch({ losses }: Framework, effects: MasterEffect[]): void
 function killDuplicate(task: Task, effects: MasterEffect[]): void {
   info(effects, 'killing a task that was reported as lost', { framework: task.framework.id, task: task.id });
   killTask(task, undefined, effects);
-}
-
-/** Whether the master acknowledges this status itself, instead of forwarding it. */
-export function isWithheld(task: Task, { state }: TaskStatus): boolean {
-  return task.framework.losses.writtenOff.has(task) && state !== 'TASK_FINISHED';
 }

@@ -14,7 +14,6 @@ import {
 } from '../../../protocol/messages/task.js';
 import { countReason } from '../counters.js';
 import type { MasterEffect } from '../events.js';
-import { evictOldest } from '../history.js';
 import { auditFrameworkDenial, toFramework } from '../send.js';
 import type { Framework, RecordedStatus, MasterState, Task } from '../state.js';
 
@@ -80,21 +79,6 @@ function endFieldsOf({ exitCode, signal, takenPort }: RecordedStatus): EndFields
  */
 export function lossState(framework: Framework, refined: TaskState): TaskState {
   return framework.capabilities.has('PARTITION_AWARE') ? refined : 'TASK_LOST';
-}
-
-/** How many lost tasks of a framework the master recognizes if they return. An entry takes about 100 bytes. */
-const MAX_REPORTED_LOSSES = 100_000;
-
-/** Sends a status about a task that may still run. If that is TASK_LOST, the master remembers it (lost-tasks.ts). */
-export function reportStatus(framework: Framework, status: TaskStatus, effects: MasterEffect[]): void {
-  toFramework(framework, { type: 'UPDATE', status }, effects);
-
-  const { reported, accepts } = framework.losses;
-  if (status.state !== 'TASK_LOST' || framework.link === null) return;
-  if (reported.has(status.taskId) || framework.tasks.has(status.taskId)) return;
-
-  reported.set(status.taskId, accepts);
-  evictOldest(reported, MAX_REPORTED_LOSSES);
 }
 
 /** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */

@@ -13,18 +13,12 @@ import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { isChanging } from '../agents/transitions.js';
 import type { MasterEffect } from '../events.js';
 import { frameworkOfTask } from '../frameworks/job-frameworks.js';
-import { toFramework } from '../send.js';
 import type { Framework, MasterState, Task } from '../state.js';
-import {
-  lossState,
-  masterStatus,
-  forwardedState,
-  repeatedStatus,
-  reportStatus,
-  type StatusDetail,
-} from './master-statuses.js';
+import { isWithheld, noteReconciled, reportStatus, sendStatus } from './lost-tasks.js';
+import { lossState, masterStatus, forwardedState, repeatedStatus, type StatusDetail } from './master-statuses.js';
 
 const REASON = 'REASON_RECONCILIATION';
+const LATEST = 'Reconciliation: Latest task state';
 
 export function reconcile(
   state: MasterState,
@@ -34,14 +28,18 @@ export function reconcile(
 ): void {
   state.counters.plain.messages_reconcile_tasks++;
   const wanted = call.tasks ?? [];
+  const { acceptOfTask } = framework.offerState;
   const statuses =
     wanted.length === 0
       ? [framework, ...framework.predecessors].flatMap(({ tasks }) =>
-          [...tasks.values()].map((task) => latestOf(state, task)),
+          [...tasks.values()].map((task) => answerOf(state, task)),
         )
       : wanted.map(({ taskId, agentId }) => statusOf(state, framework, taskId, agentId));
+  if (wanted.length === 0)
+    for (const id of acceptOfTask.keys()) statuses.push(statusOf(state, framework, id, undefined));
+
   for (const status of statuses) {
-    if (status !== null) reportStatus(framework, status, effects);
+    if (status !== null) sendStatus(framework, status, effects);
   }
 }
 
@@ -53,13 +51,14 @@ export function reconcile(
 export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects: MasterEffect[]): void {
   for (const task of tasks) {
     if (task.framework.link === null || !isStart(forwardedState(task))) continue;
-    toFramework(task.framework, { type: 'UPDATE', status: latestOf(state, task) }, effects);
+    reportStatus(task.framework, repeatedStatus(state, task, forwardedState(task), LATEST), effects);
   }
 }
 
-function latestOf(state: MasterState, task: Task): TaskStatus {
-  const isLost = task.framework.losses.writtenOff.has(task) && forwardedState(task) !== 'TASK_FINISHED';
-  return repeatedStatus(state, task, isLost ? 'TASK_LOST' : forwardedState(task), 'Reconciliation: Latest task state');
+function answerOf(state: MasterState, task: Task): TaskStatus {
+  noteReconciled(task);
+  const latest = forwardedState(task);
+  return repeatedStatus(state, task, isWithheld(task.framework, task.id, latest) ? 'TASK_LOST' : latest, LATEST);
 }
 
 /** The status with which to answer the reconciliation of one task; null if the master cannot tell its state yet. */
@@ -70,7 +69,13 @@ function statusOf(
   agentId: AgentId | undefined,
 ): TaskStatus | null {
   const task = frameworkOfTask(framework, taskId).tasks.get(taskId);
-  if (task !== undefined) return latestOf(state, task);
+  if (task !== undefined) return answerOf(state, task);
+
+  const waitsOn = framework.offerState.acceptOfTask.get(taskId)?.offer.agentId;
+  if (waitsOn !== undefined) {
+    const message = 'Reconciliation: Task waits for the resources of its offer';
+    return masterStatus(state, { taskId, agentId: waitsOn, state: 'TASK_STAGING', reason: REASON, message });
+  }
 
   const detail = detailOfUnknown(state, framework, taskId, agentId);
   return detail === null ? null : masterStatus(state, detail);

@@ -77,7 +77,7 @@ export function statusUpdate(
   effects: MasterEffect[],
 ): void {
   const { update, more } = call;
-  if (more !== undefined && !isRoutine(state, agent, update)) {
+  if (more !== undefined && !isRoutine(state, agent, update, more)) {
     for (const row of intoRows([call])) statusUpdate(state, agent, row, effects);
     return;
   }
@@ -100,7 +100,9 @@ export function statusUpdate(
   if (task !== undefined && status.state === 'TASK_KILLED') status = drainedStatus(state, agent, task, status);
   const { preemption } = state;
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
-  if (task !== undefined && isWithheld(task, status)) return withhold(state, task, status, update.latestState, effects);
+  if (framework !== undefined && isWithheld(framework, status.taskId, status.state)) {
+    return withhold(state, agent, task, { ...update, status }, effects);
+  }
 
   const isForwarded = framework !== undefined && (framework.successor ?? framework).link !== null;
   if (task !== undefined && status.uuid !== undefined) {
@@ -118,26 +120,28 @@ export function statusUpdate(
 /** Applies a status that the framework must not get, and acknowledges it in the framework's place. */
 function withhold(
   state: MasterState,
-  task: Task,
-  status: TaskStatus,
-  latestState: TaskState | undefined,
+  agent: Agent,
+  task: Task | undefined,
+  { frameworkId, status, latestState }: StatusUpdate,
   effects: MasterEffect[],
 ): void {
-  const { agent, framework, id: taskId } = task;
-  const { uuid } = status;
+  const { taskId, uuid } = status;
   state.counters.plain.valid_status_updates++;
-  updateTask(state, task, status, latestState);
-  if (isTerminal(status.state)) removeTask(state, task);
-  if (uuid === undefined) return;
-
-  toAgent(agent!, { type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, effects);
+  if (task !== undefined) {
+    updateTask(state, task, status, latestState);
+    // A reconciliation answers with this state. `task.state` could overtake a result that the agent has yet to send.
+    task.updateState = status.state;
+    if (isTerminal(status.state)) removeTask(state, task);
+  }
+  if (uuid !== undefined) toAgent(agent, { type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId, taskId, uuid }, effects);
 }
 
 /**
  * Whether a batch of status updates can be forwarded unchanged, and applied in bulk. The updates share most fields, so
  * only the first is checked.
  */
-function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
+function isRoutine(state: MasterState, agent: Agent, update: StatusUpdate, { taskIds }: Columns): boolean {
+  const { frameworkId, executorId, status } = update;
   const framework = state.frameworks.get(frameworkId);
   return (
     (status.state === 'TASK_STARTING' || status.state === 'TASK_RUNNING' || status.state === 'TASK_FINISHED') &&
@@ -146,7 +150,8 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
     (status.executorId !== undefined || executorId === undefined) &&
     framework !== undefined &&
     framework.link !== null &&
-    framework.losses.writtenOff.size === 0
+    (framework.losses.reported.size === 0 ||
+      ![status.taskId, ...taskIds].some((id) => isWithheld(framework, id, status.state)))
   );
 }
 

@@ -251,9 +251,8 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
     if (agent !== null) countUse(state, task, -1);
   }
   if (framework.tasks.delete(task.id)) framework.counters.live[task.state]--;
-  const { returned, writtenOff } = framework.losses;
+  const { returned } = framework.losses;
   if (returned.size > 0) returned.delete(task);
-  if (writtenOff.size > 0) writtenOff.delete(task);
   if (
     agent?.tasks.delete(task) === true &&
     agent.tasks.size === 0 &&
