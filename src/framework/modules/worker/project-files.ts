@@ -159,7 +159,7 @@ export class ProjectFiles {
 
   /** Call it before another program starts. */
   checkProgram(): void {
-    const path = this.claimed.values().find((one) => !SETTINGS.test(basename(one)));
+    const path = [...this.claimed].find((one) => !SETTINGS.test(basename(one)));
     if (path !== undefined) this.refuse(path, 'which was not sent: it has tested for that, and then started a program');
   }
 
