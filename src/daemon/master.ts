@@ -1,5 +1,4 @@
 /** `mete master`: starts a master from its configuration. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Acls } from '../authorizer/acls.js';
 import { defined } from '../base/defined.js';
@@ -16,7 +15,7 @@ import { loopbackWarning } from './settings/warnings.js';
 import type { ChosenEngine } from '../allocator/native/create-engine.js';
 import { openElection, type OpenElection } from '../platform/ha/open-election.js';
 import { type MasterOptions, startMaster, type RunningMaster } from './start-master.js';
-import { readTextFile } from '../platform/settings/text-file.js';
+import { checkWhitelist } from '../master/shell/whitelist.js';
 import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';
@@ -150,8 +149,7 @@ async function startIn(
   let hasEnded = false;
   let restarted = Promise.resolve();
 
-  // Without a list, all agents are offered. So a file that cannot be decoded must prevent the start.
-  if (config.whitelist !== undefined && existsSync(config.whitelist)) readTextFile(config.whitelist, '--whitelist');
+  if (config.whitelist !== undefined) await checkWhitelist(config.whitelist);
 
   const common: Omit<MasterOptions, 'port' | 'core'> = {
     host: config.ip,

@@ -1,6 +1,6 @@
 /** The client of a cluster: functions and commands of a program run on agents. */
 import { defined } from '../../base/defined.js';
-import type { Credential } from '../../platform/settings/credentials.js';
+import type { Credential } from '../../base/credential.js';
 import { createMasterSource, defaultConnectMs, type Masters } from '../../framework/driver/shell/master-source.js';
 import { currentSettings } from '../../framework/modules/shell/program-settings.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';

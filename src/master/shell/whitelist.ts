@@ -24,6 +24,15 @@ function hostnameOf(entry: string): string {
   return /^\[(.*)\](?::\d+)?$/.exec(host)?.[1] ?? /^([^:]*):\d+$/.exec(host)?.[1] ?? host;
 }
 
+/**
+ * Without a list, all agents are offered. So a master must not start with a file that it cannot decode. As in Mesos,
+ * the file may appear later. Throws MeteError INVALID_ARGUMENT.
+ */
+export async function checkWhitelist(path: string): Promise<void> {
+  const bytes = await new FileThread().call('read', path).catch(() => null);
+  if (bytes !== null) decodeText(bytes, { field: '--whitelist', value: path });
+}
+
 /** Calls `update` with the initial whitelist and after each change, and `onError` when the file cannot be read. */
 export function watchWhitelist(
   path: string,

@@ -5,6 +5,7 @@
  * cause a warning.
  */
 import { readFileSync } from 'node:fs';
+import type { Credential } from '../../base/credential.js';
 import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { rejectValue, type Warn } from './setting.js';
 import { warnIfOpen } from '../tls/identity-files.js';
@@ -20,13 +21,6 @@ export interface PrincipalSecret {
 export function basicAuthorization({ principal, secret }: PrincipalSecret): string {
   return `Basic ${Buffer.from(`${principal}:${secret}`).toString('base64')}`;
 }
-
-/** A principal with its secret, or the token of a job. */
-export type Credential = PrincipalSecret | { readonly token: string };
-
-/** The advice for a client whose token is refused. */
-export const TOKEN_HINT =
-  'the token of a job counts only while that job runs; run the command in a new job, or outside of jobs';
 
 export function authorizationOf(credential: Credential): string {
   return 'token' in credential ? `Bearer ${credential.token}` : basicAuthorization(credential);

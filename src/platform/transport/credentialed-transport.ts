@@ -9,7 +9,7 @@ import type { Link, LinkHandlers } from '../../base/link.js';
 import { startTimer } from '../../base/long-timer.js';
 import { decodeFrame, encodeFrame } from '../../protocol/codec/codec.js';
 import type { AuthenticationMessage, Message } from '../../protocol/messages/messages.js';
-import { type Credential, TOKEN_HINT } from '../settings/credentials.js';
+import { type Credential, TOKEN_HINT } from '../../base/credential.js';
 import type { ConnectOptions, Transport } from './transport.js';
 import { NOT_LEADING } from './close-reason.js';
 import { printProof } from './link-admission.js';

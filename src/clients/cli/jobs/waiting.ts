@@ -1,5 +1,5 @@
 /** Prints what a job waits for: the first sentence of `mete why`. */
-import type { Credential } from '../../../platform/settings/credentials.js';
+import type { Credential } from '../../../base/credential.js';
 import type { OnWaiting } from '../../../framework/driver/shell/wait-notice.js';
 import { type Masters, parseMasters } from '../../../framework/driver/shell/master-source.js';
 import { findMaster } from '../../../platform/ha/master-watch.js';

@@ -4,7 +4,8 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import { StatusError } from '../../../platform/http/read-remote-file.js';
-import { basicAuthorization, type Credential } from '../../../platform/settings/credentials.js';
+import type { Credential } from '../../../base/credential.js';
+import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { isOwnAddress } from '../../../platform/system/own-addresses.js';
 import { type TlsIdentity, trusting } from '../../../platform/tls/tls.js';
 import type { AgentTokenJson } from '../../../protocol/join.js';
