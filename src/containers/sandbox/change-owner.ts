@@ -43,15 +43,16 @@ function onlyInVolume(): (stats: BigIntStats) => boolean {
 }
 
 /**
- * Changes the owner of what `formerUid` owns below a directory. After root, that is every file of the volume, because
- * root may have written as any user. The tree may still change, so each file is opened through the descriptor of its
+ * Changes the owner of what `formerUid` owns below a directory. The files of other users stay theirs, so that a rollback
+ * to root finds them as it left them. The tree may still change, so each file is opened through the descriptor of its
  * parent, and no link is followed. It does nothing on other systems than Linux.
  */
 export function changeOwnerBelow(directory: string, formerUid: number, owner: Owner): void {
   if (!existsSync(DESCRIPTORS)) return;
 
   const isOfRoot = formerUid === 0;
-  const passes = isOfRoot ? onlyInVolume() : ({ uid }: BigIntStats) => uid === BigInt(formerUid);
+  const isOnlyHere = onlyInVolume();
+  const passes = (stats: BigIntStats): boolean => stats.uid === BigInt(formerUid) && (!isOfRoot || isOnlyHere(stats));
   const walk = (parent: number, mount: string | undefined): void => {
     const prefix = Buffer.from(`${DESCRIPTORS}/${parent}/`);
     for (const name of readdirSync(prefix, 'buffer')) {

@@ -43,7 +43,7 @@ describe('a volume that root has used', { skip }, () => {
 
   const ownersOf = (...paths: string[]): number[] => paths.map((path) => lstatSync(path).uid);
 
-  test('passes with all its files, also those of an earlier user and those with two names', () => {
+  test('passes with the files of root, also those with two names; other users keep theirs for a rollback', () => {
     const path = open(ALICE);
     const earlier = write(path, 'earlier');
     chownSync(earlier, ALICE, ALICE);
@@ -53,7 +53,7 @@ describe('a volume that root has used', { skip }, () => {
     chmodSync(rows, 0o4755);
 
     open(BOB);
-    assert.deepEqual(ownersOf(path, join(path, 'a'), rows, twice, earlier), [BOB, BOB, BOB, BOB, BOB]);
+    assert.deepEqual(ownersOf(path, join(path, 'a'), rows, twice, earlier), [BOB, BOB, BOB, BOB, ALICE]);
     assert.equal(lstatSync(rows).mode & 0o7777, 0o755);
   });
 
