@@ -290,6 +290,22 @@ test('a repeated call does not take the empty stand-in of a folder for that fold
   }
 });
 
+test('a program that gets the names of a listing does not miss their files silently', { skip }, async () => {
+  const file = writeWork(
+    'list-program',
+    `const { spawnSync } = await import('node:child_process');
+    return fs.readdirSync('config').map((name) => String(spawnSync('cat', ['config/' + name]).stdout));`,
+  );
+  const [none, part, whole] = await program(
+    file,
+    "return [await call(), await call(0, { files: ['config/local.js'] }), await call(0, { files: ['config'] })];",
+  );
+
+  assert.match(none, /config\/\w+\.m?js, which was not sent/);
+  assert.match(part, /config\/other\.mjs, which was not sent/);
+  assert.deepEqual(whole, [FILES['config/local.js'], FILES['config/other.mjs']]);
+});
+
 test('a caller without a home directory runs functions', { skip }, async () => {
   const body = `const os = (await import('node:os')).default;
     os.homedir = () => { throw new Error('uv_os_homedir returned ENOENT'); };

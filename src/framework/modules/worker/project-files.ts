@@ -99,7 +99,7 @@ export class ProjectFiles {
   private answeredMs = 0;
   /** Whether a file of the agent equals the caller's, by its path and the times of both. */
   private readonly verdicts = new Map<string, boolean>();
-  /** The caller's paths that tests of the running call have found, although the agent lacks them or their contents. */
+  /** The caller's paths that tests and listings of the running call have found, although the agent lacks them or their contents. */
   readonly claimed = new Set<string>();
 
   /** `keepsAnswers`: the owner calls `forget` before each call that the caller may have made after an edit. */
@@ -160,7 +160,7 @@ export class ProjectFiles {
   /** Call it before another program starts. */
   checkProgram(): void {
     const path = [...this.claimed].find((one) => !SETTINGS.test(basename(one)));
-    if (path !== undefined) this.refuse(path, 'which was not sent: it has tested for that, and then started a program');
+    if (path !== undefined) this.refuse(path, 'which was not sent: it has found that path, and then started a program');
   }
 
   /** Call it before a file is written. An absolute path is the same for the caller and the agent. */
@@ -219,6 +219,11 @@ export class ProjectFiles {
     if (isTop || sent === this.settings.workingDirectory) {
       for (const name of all.keys()) if (isOfMete(name)) all.delete(name);
     }
+
+    // Only one is kept, since that suffices for the error.
+    const absent = [...all.keys()].find((name) => !own.has(name) && !SETTINGS.test(name));
+    if (absent !== undefined && sent === null && !isAround)
+      this.claimed.add(join(place.original ?? place.paths[0]!, absent));
 
     const isRight = all.size === own.size && [...all.keys()].every((name) => own.has(name)) && fs.existsSync(here);
     return isRight ? null : all;
