@@ -20,7 +20,7 @@ interface Owner {
   readonly gid: number;
 }
 
-/** Unlike the device of a file, this also tells a bind mount from its surroundings. */
+/** Unlike the device of a file, this also distinguishes a bind mount from its surroundings. */
 function mountOf(descriptor: number): string | undefined {
   return /^mnt_id:.*/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'))?.[0];
 }

@@ -98,7 +98,7 @@ function sendMessage(state: ControllerState, task: InstanceTask, text: string, e
   call(state.driver, { type: 'MESSAGE', agentId, executorId: id as string as ExecutorId, data }, effects);
 }
 
-/** During the shutdown delay, it tells the agent not to restart the instance. */
+/** During the shutdown delay, it notifies the agent, which then must not restart the instance. */
 export function killIfDue(state: ControllerState, instance: Instance, effects: ControllerEffects): void {
   if (instance.phase !== 'stopping') return;
   if (state.nowMs < instance.killMs) {

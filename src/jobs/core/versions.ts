@@ -59,7 +59,7 @@ export function unstoredFilesOf({ files = [] }: JobSpec): NonNullable<JobSpec['f
   return files.filter(({ url = '', digest }) => digest === undefined && /^https?:/.test(url));
 }
 
-/** Whether the tag of a version may stand for another image by now, and nobody knows which one it ran. */
+/** Whether the tag of a version may refer to another image by now, and the digest that it ran is unknown. */
 export function hasUnknownImage({ spec, imageDigest }: StoredVersion): boolean {
   return imageDigest === undefined && followsLatest(spec);
 }

@@ -10,7 +10,7 @@ import { labelValue } from './preemption-labels.js';
 const RESTART_LABEL = 'mete.restart';
 
 /**
- * The framework message that tells an agent of a stored stop, whose kill follows after the shutdown delay. The agent
+ * The framework message that notifies an agent of a stored stop, whose kill follows after the shutdown delay. The agent
  * records it as a label with this key.
  */
 export const STOP_NOTICE = 'mete.stopping';

@@ -114,7 +114,7 @@ export interface RunsOutput extends Omit<Output, 'sandbox'> {
   readonly hasAllRuns: boolean;
 }
 
-/** As `outputReader`, but goes on with the next run if the task was restarted. Pass it the task's present record. */
+/** As `outputReader`, but continues with the next run if the task was restarted. Pass it the task's current record. */
 export function runsReader({ files, hasAllRuns, ...output }: RunsOutput): (task: TaskJson) => Promise<boolean> {
   let present: { readonly run: TaskJson; readonly read: () => Promise<boolean> } | null = null;
   return async (task) => {

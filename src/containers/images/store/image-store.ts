@@ -210,7 +210,7 @@ class Store implements ImageStore {
 
   /**
    * Asks a registry which digest a name has. Registries limit the number of pulls, but not of checks. The manifest
-   * decides if the check tells nothing, since some registries refuse only the check.
+   * decides if the check has no result, since some registries refuse only the check.
    */
   private async check(reference: ImageReference, work: PullWork): Promise<{ digest: string | null; failure?: string }> {
     const timeout = AbortSignal.timeout(CHECK_MS);
