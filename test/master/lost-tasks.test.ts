@@ -122,6 +122,23 @@ for (const reconciles of [false, true]) {
   });
 }
 
+test('reconciliation reveals a lost task that ignores its kill, so that the framework can end it', () => {
+  const { world, framework, agent, states, comeBack } = scene();
+  LOSSES.disconnected!(world, agent);
+  launched(world, framework, world.agent(), 'retry');
+  const again = comeBack();
+  const answersAfter = (ms: number) => {
+    world.advance(ms);
+    framework.take();
+    framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t') }] });
+    return states();
+  };
+  assert.deepEqual([answersAfter(59_000), answersAfter(2000)], [['t TASK_LOST'], ['t TASK_RUNNING']]);
+
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  assert.deepEqual(states(), ['t TASK_KILLED']);
+});
+
 test('a retry with the id of the lost task gets its statuses', () => {
   const { world, framework, agent, states } = scene();
   LOSSES.disconnected!(world, agent);

@@ -324,7 +324,13 @@ export interface Task extends Listed<Task>, UpdateUuid {
    */
   updateState: TaskState | null;
   /** Set once a kill is requested, so that the master can resend the kill if the agent reregisters. */
-  kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string; readonly isOfDrain?: boolean } | null;
+  kill: {
+    readonly policy: KillPolicy | undefined;
+    readonly preemption?: string;
+    readonly isOfDrain?: boolean;
+    /** For a task that was reported as lost: until then, reconciliation does not reveal that it runs. */
+    readonly hiddenUntilMs?: number;
+  } | null;
   /** When the task's `max_completion_time` expires. Set only while the task holds resources. */
   latestEndMs?: number | undefined;
 }

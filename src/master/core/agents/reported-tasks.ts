@@ -80,7 +80,7 @@ export function addReportedTask(
   }
   takeOverPast(state, task, reported, agent);
   taskAdded(state, task);
-  noteReturn(task, effects);
+  noteReturn(state, task, effects);
   return task;
 }
 

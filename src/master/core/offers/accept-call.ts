@@ -17,7 +17,7 @@ export function acceptOffers(
 ): void {
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
   const tasks = call.operations.flatMap(tasksOf);
-  if (tasks.length > 0) noteLaunch(framework, tasks, effects);
+  if (tasks.length > 0) noteLaunch(state, framework, tasks, effects);
 
   const gang = gangOf(state, call.offerIds);
   if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);

@@ -5,19 +5,23 @@
  *
  * For the framework, TASK_LOST stays the end of the task, since a second end would make it retry a second time. It gets
  * no further status but a **result**: TASK_FINISHED, or TASK_FAILED while it has launched nothing. Only a framework that
- * reconciles learns that the task runs again; it then gets all statuses.
+ * reconciles learns that the task runs again; it then gets all statuses. It does not learn that of a task that the master
+ * is killing, unless the task outlives the kill: then only the framework can decide to shut the executor down.
  */
 import type { TaskInfo, TaskState, TaskStatus } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { evictOldest } from '../history.js';
 import { info, toFramework } from '../send.js';
-import type { Framework, Task } from '../state.js';
+import type { Framework, MasterState, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
-import { killTask } from './kill.js';
+import { sendKill } from './kill.js';
 
 /** How many lost tasks of a framework the master recognizes if they return. An entry takes about 100 bytes. */
 const MAX_REPORTED_LOSSES = 100_000;
+
+/** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
+const KILL_PATIENCE_MS = 60_000;
 
 /** Whether the framework must not be told this state of a task. */
 export function isWithheld({ losses }: Framework, taskId: TaskId, state: TaskState): boolean {
@@ -44,33 +48,40 @@ export function sendStatus(framework: Framework, status: TaskStatus, effects: Ma
 }
 
 /** Call it for each task that an agent reports, and that the master did not have. */
-export function noteReturn(task: Task, effects: MasterEffect[]): void {
+export function noteReturn(state: MasterState, task: Task, effects: MasterEffect[]): void {
   const { losses } = task.framework;
   const acceptsAtReport = losses.reported.get(task.id);
   if (acceptsAtReport === undefined || hasReleasedResources(task.state)) return;
 
   if (acceptsAtReport === losses.accepts) losses.returned.add(task);
-  else killDuplicate(task, effects);
+  else killDuplicate(state, task, effects);
 }
 
 /** Call it before a reconciliation of the task is answered. */
-export function noteReconciled(task: Task): void {
-  const { reported, returned } = task.framework.losses;
-  if (returned.has(task) && !hasReleasedResources(task.state)) reported.delete(task.id);
+export function noteReconciled(state: MasterState, task: Task): void {
+  const isEnding = hasReleasedResources(task.state) || state.nowMs < (task.kill?.hiddenUntilMs ?? 0);
+  if (!isEnding) task.framework.losses.reported.delete(task.id);
 }
 
 /** Call it when a framework launches tasks. They may have the ids of lost tasks. */
-export function noteLaunch(framework: Framework, tasks: readonly TaskInfo[], effects: MasterEffect[]): void {
+export function noteLaunch(
+  state: MasterState,
+  framework: Framework,
+  tasks: readonly TaskInfo[],
+  effects: MasterEffect[],
+): void {
   const { losses } = framework;
   losses.accepts++;
   if (losses.reported.size > 0) for (const { taskId } of tasks) losses.reported.delete(taskId);
   if (losses.returned.size === 0) return;
 
-  for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(task, effects);
+  for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(state, task, effects);
   losses.returned.clear();
 }
 
-function killDuplicate(task: Task, effects: MasterEffect[]): void {
+function killDuplicate(state: MasterState, task: Task, effects: MasterEffect[]): void {
   info(effects, 'killing a task that was reported as lost', { framework: task.framework.id, task: task.id });
-  killTask(task, undefined, effects);
+  const graceMs = task.extras.killPolicy?.gracePeriodMs ?? 0;
+  task.kill = { policy: undefined, hiddenUntilMs: state.nowMs + graceMs + KILL_PATIENCE_MS };
+  sendKill(task, effects);
 }

@@ -56,7 +56,7 @@ export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects:
 }
 
 function answerOf(state: MasterState, task: Task): TaskStatus {
-  noteReconciled(task);
+  noteReconciled(state, task);
   const latest = forwardedState(task);
   return repeatedStatus(state, task, isWithheld(task.framework, task.id, latest) ? 'TASK_LOST' : latest, LATEST);
 }
