@@ -306,6 +306,17 @@ test('a program that gets the names of a listing does not miss their files silen
   assert.deepEqual(whole, [FILES['config/local.js'], FILES['config/other.mjs']]);
 });
 
+test('a call lists the folder of a sent script, and then runs that script', { skip }, async () => {
+  project.write({ 'use/client/widget.cjs': "console.log('widget');" });
+  const file = writeWork(
+    'list-script',
+    `const script = fileURLToPath(new URL('./client/widget.cjs', import.meta.url));
+    const names = fs.readdirSync(dirname(script)), { execFileSync } = await import('node:child_process');
+    return [names, String(execFileSync(process.execPath, [script]))];`,
+  );
+  assert.deepEqual(await program(file, 'return call();'), [['widget.cjs'], 'widget\n']);
+});
+
 test('a caller without a home directory runs functions', { skip }, async () => {
   const body = `const os = (await import('node:os')).default;
     os.homedir = () => { throw new Error('uv_os_homedir returned ENOENT'); };

@@ -99,7 +99,7 @@ export class ProjectFiles {
   private answeredMs = 0;
   /** Whether a file of the agent equals the caller's, by its path and the times of both. */
   private readonly verdicts = new Map<string, boolean>();
-  /** The caller's paths that tests and listings of the running call have found, although the agent lacks them or their contents. */
+  /** The caller's paths that the running call has found by a test or a listing, and whose contents the agent lacks. */
   readonly claimed = new Set<string>();
 
   /** `keepsAnswers`: the owner calls `forget` before each call that the caller may have made after an edit. */
@@ -220,10 +220,11 @@ export class ProjectFiles {
       for (const name of all.keys()) if (isOfMete(name)) all.delete(name);
     }
 
-    // Only one is kept, since that suffices for the error.
-    const absent = [...all.keys()].find((name) => !own.has(name) && !SETTINGS.test(name));
-    if (absent !== undefined && sent === null && !isAround)
-      this.claimed.add(join(place.original ?? place.paths[0]!, absent));
+    // One unsent entry suffices for the error of `checkProgram`.
+    const isUnsent = (name: string): boolean =>
+      !own.has(name) && !SETTINGS.test(name) && !fs.existsSync(this.sentVersionOf(join(path, name)));
+    const unsent = sent === null && !isAround ? [...all.keys()].find(isUnsent) : undefined;
+    if (unsent !== undefined) this.claimed.add(join(place.original ?? place.paths[0]!, unsent));
 
     const isRight = all.size === own.size && [...all.keys()].every((name) => own.has(name)) && fs.existsSync(here);
     return isRight ? null : all;
