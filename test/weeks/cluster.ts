@@ -44,6 +44,8 @@ export const AGENT_COUNT = 3;
 export const AGENT_CPUS = 4;
 
 const PING_MS = 3000;
+/** After five missed pings, or as long after an election, a master replaces the instances of an agent. */
+export const SILENCE_MS = 5 * PING_MS;
 
 /** Runs a command with the boot id in the file of its first argument. */
 const WITH_BOOT_ID = [

@@ -168,7 +168,7 @@ export class Model {
     }
   }
 
-  /** The master has marked a host unreachable. If a step has caused that, it may replace the instances there. */
+  /** The master has given up waiting for a host. If a step has caused that, it may replace the instances there. */
   becameUnreachable(host: string): void {
     if (!this.disturbed.has(host)) return;
 

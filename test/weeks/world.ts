@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startEtcdOn } from '../platform/ha/etcd-server.js';
 import { Access } from './access.js';
 import { Client } from './client.js';
-import { Cluster, type Machine } from './cluster.js';
+import { Cluster, type Machine, SILENCE_MS } from './cluster.js';
 import { mountDisk, shareFolder } from './disks.js';
 import { Model, type Snapshot } from './model.js';
 import { isFinal, type Step } from './plan.js';
@@ -80,11 +80,18 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
   const counters = new WeakMap<object, Map<string, number>>();
   const masterLogs = new Map(cluster.masters.map((one) => [one, followLines(join(logs, `master-${one.host}.log`))]));
 
+  const electedMs = new Map<Machine, number>();
+  const timeOf = (line: string) => Date.parse(JSON.parse(line).time);
+
   // An agent may be unreachable too briefly for a poll to see it, so the logs are read.
   function noteLine(master: Machine, line: string): void {
-    const id = line.includes('marking agent unreachable') ? JSON.parse(line).agent : undefined;
+    const isLate = line.includes('"agent reregistered"') && timeOf(line) - electedMs.get(master)! >= SILENCE_MS;
+    const id = isLate || line.includes('marking agent unreachable') ? JSON.parse(line).agent : undefined;
     if (id !== undefined && hostsById.has(id)) model.becameUnreachable(hostsById.get(id)!);
-    if (master.process === null || !line.includes('elected as the leading master')) return;
+    if (!line.includes('elected as the leading master')) return;
+
+    electedMs.set(master, timeOf(line));
+    if (master.process === null) return;
 
     counters.delete(master.process);
     if (cluster.leader !== null) cluster.leader = master;
