@@ -97,6 +97,12 @@ const TOOLS: readonly Line[] = [
 const contextLines = (master: string): string[] =>
   [`set here --master ${master}`, 'use here', 'list', 'show', 'remove here'].map((words) => `context ${words}`);
 
+/** `invitation` is the command that `mete invite ann` has printed. */
+const memberLines = (invitation: string): string[] => [
+  `${invitation.replace('mete ', '')} --name joined`,
+  ...['context remove joined', 'members', 'revoke ann', 'ui'],
+];
+
 const imageLines = (image: string): string[] =>
   [`pull ${image}`, 'list', `inspect ${image}`, `remove ${image}`, 'prune'].map(
     (words) => `image ${words} --work-dir agent`,
@@ -148,6 +154,7 @@ export async function runEveryCommand(mete: InstalledProgram): Promise<void> {
 
   await mete.serve('agent --ip 127.0.0.1 --port 0 --work-dir second');
   unexpected.push(...(await runLines(mete, CLUSTER)));
+  unexpected.push(...(await runLines(mete, memberLines(await mete.succeed('invite ann')))));
 
   master.child.kill();
   await endOf(master, 'the master');

@@ -237,10 +237,10 @@ slow('Jest', (t) => {
 
 for (const [name, check] of Object.entries(TOOL_CHECKS)) slow(`functions with ${name}`, (t) => check(installed(t)));
 
+const otherNode = (version: string): string => tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node');
+
 for (const version of ['22.18.0', '24.21.0']) {
-  slow(`Node ${version}`, (t) => {
-    assertTours(installed(t), [tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node')]);
-  });
+  slow(`Node ${version}`, (t) => assertTours(installed(t), [otherNode(version)]));
 }
 
 /** The last commit of this clone. Package managers build it, which takes minutes. */
@@ -268,7 +268,10 @@ slow('a clone builds with the original uWebSockets.js, and uses it', () => {
   clone.run([...npm12(), ...originalUwsArguments(), '--ignore-scripts']);
   clone.run([...npm12(), 'ci', '--ignore-scripts']);
   clone.run([NODE, 'scripts/build.mjs', 'dist']);
-  assert.match(clone.run([NODE, 'dist/bin/mete.js', 'version', '--verbose']).stdout, /uWebSockets\.js 20\.52\.0 in /);
+
+  // The repository has the binaries of mete's copy, which load only on Node 22.
+  const version = clone.run([otherNode('22.18.0'), 'dist/bin/mete.js', 'version', '--verbose']);
+  assert.match(version.stdout, /uWebSockets\.js 20\.52\.0 in /);
 });
 
 slow('git URL with pnpm', (t) => {
