@@ -6,8 +6,7 @@ import { randomInt } from 'node:crypto';
 import type { Agent } from 'node:http';
 import type { LogFunction } from '../../base/core.js';
 import { sleep } from '../../base/wait.js';
-import { sendRequest } from '../tls/fetch.js';
-import { createPool } from '../tls/http-request.js';
+import { clusterPool, sendRequest } from '../tls/fetch.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import type { MasterWatch } from './master-watch.js';
 
@@ -36,7 +35,7 @@ export function pollMasters(
   tls: TlsIdentity | null,
   intervalMs = INTERVAL_MS,
 ): MasterWatch {
-  const pool = createPool(tls !== null);
+  const pool = clusterPool(tls, 'master');
   const closing = new AbortController();
   const isClosed = (): boolean => closing.signal.aborted;
   let index = randomInt(addresses.length);

@@ -58,12 +58,14 @@ const REFUSAL_BYTES = 500;
 export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   const { maxConnections = 8, idleTimeoutMs = 30_000 } = options;
   const pooling = { maxSockets: maxConnections, maxFreeSockets: maxConnections };
-  const agent = createPool(false, pooling);
-  let secureAgent: Agent | null = null;
+  /** By the certificate in their URLs, or else by protocol. Node 26 reuses no connection whose pool lacks its check. */
+  const pools = new Map<string, Agent>();
   const send = (request: Omit<Sending, 'agent' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
-    if (!request.url.startsWith('https:')) return sendRequest({ ...request, agent, idleTimeoutMs });
-    secureAgent ??= createPool(true, pooling);
-    return sendRequest({ ...request, agent: secureAgent, idleTimeoutMs });
+    const isSecure = request.url.startsWith('https:');
+    const pin = isSecure ? pinOptions(request.url) : {};
+    const key = pin.ca ?? (isSecure ? 'https' : 'http');
+    if (!pools.has(key)) pools.set(key, createPool(isSecure, { ...pooling, ...pin }));
+    return sendRequest({ ...request, agent: pools.get(key)!, idleTimeoutMs });
   };
   const get = async (url: string, { range }: FetchOptions = {}): Promise<HttpResponse> => {
     if (range !== undefined && range.to <= range.from) return emptyResponse();
@@ -89,8 +91,7 @@ export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
       for await (const _ of chunksOf(url, response, idleTimeoutMs));
     },
     close: () => {
-      agent.destroy();
-      secureAgent?.destroy();
+      for (const pool of pools.values()) pool.destroy();
     },
   };
 }

@@ -27,7 +27,7 @@ export interface RemoteSource {
   /** Null or absent: clear text. */
   readonly tls?: TlsIdentity | null | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Connections to reuse; of node:https if `tls` is given. */
+  /** Connections to reuse, from `clusterPool`. */
   readonly pool?: Agent | undefined;
   readonly onData: TakeData;
 }

@@ -1,11 +1,11 @@
 /** HTTP requests to masters and agents, with the certificates of their cluster. */
-import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Agent, AgentOptions, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { type ListenerCheck, ownerKeyFor, refuseForeignListener } from '../system/socket-owners.js';
-import { requestResponse } from './http-request.js';
+import { createPool, requestResponse } from './http-request.js';
 import { explainTls } from './tls-errors.js';
 import { clientOptions, type TlsIdentity } from './tls.js';
 
@@ -18,7 +18,7 @@ export interface FetchOptions {
   readonly server?: Purpose;
   /** Whether a master in clear text on this machine must run as this user or as root. Default: as for commands. */
   readonly checksListener?: ListenerCheck | undefined;
-  /** Connections to reuse, of the URL's protocol. Default: a new one. */
+  /** Connections to reuse, from `clusterPool`. Default: a new one. */
   readonly pool?: Agent | undefined;
 }
 
@@ -31,6 +31,20 @@ export interface HttpResponse {
   readonly body: AsyncIterable<Uint8Array>;
   text(): Promise<string>;
   json(): Promise<unknown>;
+}
+
+/**
+ * Connections that the requests of one identity to one kind of server reuse. The pool checks the certificates, since
+ * Node 26 closes the connection of a request that has its own check. A resumed session would skip that check.
+ */
+export function clusterPool(tls: TlsIdentity | null, server: Purpose, options: AgentOptions = {}): Agent {
+  if (tls === null) return createPool(false, options);
+
+  return createPool(true, {
+    ...options,
+    maxCachedSessions: 0,
+    checkServerIdentity: (host, certificate) => clientOptions(tls, server).checkServerIdentity(host, certificate),
+  });
 }
 
 /** An aborted request fails with the reason of its signal. */

@@ -1,6 +1,6 @@
 /** The one way to send an HTTP request. Node's `fetch` takes no certificates, and loads slowly. */
-import http, { type Agent, type AgentOptions, type ClientRequest, type IncomingMessage } from 'node:http';
-import type { RequestOptions } from 'node:https';
+import http, { type Agent, type ClientRequest, type IncomingMessage } from 'node:http';
+import type { AgentOptions, RequestOptions } from 'node:https';
 
 export interface HttpRequestOptions extends RequestOptions {
   readonly body?: string | Uint8Array | undefined;

@@ -17,10 +17,9 @@ import {
   StatusError,
   type TakeData,
 } from '../../../platform/http/read-remote-file.js';
-import { createPool } from '../../../platform/tls/http-request.js';
 import type { AgentStateJson, ShortOutputJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
-import { sendRequest } from '../../../platform/tls/fetch.js';
+import { clusterPool, sendRequest } from '../../../platform/tls/fetch.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
 import type { MasterClient } from '../master-client.js';
 import { deadlineAfter, textOf } from '../response-deadline.js';
@@ -130,11 +129,11 @@ export function filesOfAgent(
   reusesConnections = false,
 ): AgentFiles & AgentOutputs {
   let servers = [...new Set([hostPort(agent.hostname, agent.port), addressOf(agent)])];
-  const pools = new Map<boolean, Agent>();
+  const pools = new Map<AgentWay['tls'], Agent>();
   const poolFor = ({ tls }: AgentWay): Agent | undefined => {
     if (!reusesConnections) return undefined;
-    if (!pools.has(tls === null)) pools.set(tls === null, createPool(tls !== null, { timeout: IDLE_MS }));
-    return pools.get(tls === null);
+    if (!pools.has(tls)) pools.set(tls, clusterPool(tls, 'agent', { timeout: IDLE_MS }));
+    return pools.get(tls);
   };
   /** Runs a request at the first address that responds. */
   const send = async <T>(request: (source: Source) => Promise<T>): Promise<T> => {

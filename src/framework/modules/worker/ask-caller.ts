@@ -1,5 +1,5 @@
 /** Asks the caller about its project. The functions of `fs` cannot wait for a promise, so another thread sends the request. */
-import type * as Http from 'node:http';
+import type * as Https from 'node:https';
 import threads, { type MessagePort } from 'node:worker_threads';
 import type { ClientAddress } from './client-address.js';
 import { reportWait } from './notices.js';
@@ -29,9 +29,14 @@ function relay(load: (name: string) => unknown, { port, answered }: Line): void 
     Atomics.notify(answered, 0);
   };
 
+  // Node 26 reuses a connection only if its pool has the check of the certificate.
+  let pinned: Https.Agent | undefined;
   const send = ({ url, ca }: ClientAddress, body: string): void => {
-    const { request } = load(ca === undefined ? 'node:http' : 'node:https') as typeof Http;
-    const pin = ca === undefined ? {} : { ca, checkServerIdentity: () => undefined };
+    const { Agent, request } = load(ca === undefined ? 'node:http' : 'node:https') as typeof Https;
+    const pin =
+      ca === undefined
+        ? {}
+        : { ca, agent: (pinned ??= new Agent({ keepAlive: true, checkServerIdentity: () => undefined })) };
     const sent = request(url, { method: 'POST', timeout: 0, ...pin }, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => (text += part));

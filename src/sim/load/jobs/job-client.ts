@@ -5,7 +5,8 @@ import { createBackoff } from '../../../base/backoff.js';
 import { sleep } from '../../../base/wait.js';
 import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import { ownerKeyFor } from '../../../platform/system/socket-owners.js';
-import { createPool, requestResponse } from '../../../platform/tls/http-request.js';
+import { clusterPool } from '../../../platform/tls/fetch.js';
+import { requestResponse } from '../../../platform/tls/http-request.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import { countReceived, countSent, type WorkerContext } from '../worker-context.js';
 
@@ -31,7 +32,7 @@ const MAX_REASON_LENGTH = 300;
 /** `userSecret`: each user authenticates as the principal of that name, with this secret. */
 export function createJobClient(context: WorkerContext, userSecret: string | null): JobClient {
   const { tls = null } = context;
-  const agent = createPool(tls !== null);
+  const agent = clusterPool(tls, 'master');
   const closing = new AbortController();
   let retries = 0;
   let ownerKey: Record<string, string> | undefined;
