@@ -3,7 +3,7 @@
  * both engines. Each repetition times each step once, so the first sample of a step is cold and the last ones are warm.
  */
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
-import { NodeState } from '../../../src/allocator/engine/opcodes.js';
+import { NodeState, Op } from '../../../src/allocator/engine/opcodes.js';
 import type { Offer } from '../../../src/allocator/model.js';
 import { EngineProgram } from '../../../src/allocator/program/program.js';
 import { scalar } from '../../../src/resources/lot.js';
@@ -60,9 +60,11 @@ function timeArithmetic(run: Run, contender: ContenderName): void {
   program.addNode(0, -1, 0, NodeState.INTERNAL, 1);
   program.addNode(1, 0, 0, NodeState.ACTIVE, 1);
   program.flush();
-  // They fit into the buffer, so only the flush runs the engine.
-  for (let i = 0; i < SUMS; i++) program.allocate(1, 1, [1000 + i, 128_000, -i, 0]);
-  run.once('sum in the engine', () => program.flush(), SUMS);
+
+  // The operations are written directly, because a program would run most of them before the timed step.
+  const ops = Array.from({ length: SUMS }, (_, i) => [Op.ALLOCATE, 1, 1, 1000 + i, 128_000, -i, 0]).flat();
+  program.engine.ops.set(ops);
+  run.once('sum in the engine', () => program.engine.apply(ops.length), SUMS);
   const sums = new Float64Array(6);
   program.engine.readNode(0, sums);
   program.engine.close();
