@@ -21,12 +21,12 @@ const RELAY = 'dist/bench/curves/serve-relay.js';
 /** A task has started when its framework learns that. A job has when its agent has it, since a pod is only bound. */
 const LATENCY = { tasks: 'startupLatencyMs', jobs: 'offerLatencyMs' } as const;
 
-function startServer({ path, contender, directory }: SubjectPlan, tls: TlsFiles | null): ChildDaemon {
+function startServer({ path, contender, directory }: SubjectPlan, tls: TlsFiles): ChildDaemon {
   const start = (name: string, program: string, args: readonly string[]): ChildDaemon =>
     startChild(name, args, directory, { execPath: process.execPath, args: [join(packageFolder(), program)] });
   if (contender === 'relay') return start('relay', RELAY, [directory, JSON.stringify(tls)]);
 
-  const tlsFlags = tls === null ? [] : [`--tls-cert=${tls.cert}`, `--tls-key=${tls.key}`, `--tls-ca=${tls.ca}`];
+  const tlsFlags = [`--tls-cert=${tls.cert}`, `--tls-key=${tls.key}`, `--tls-ca=${tls.ca}`];
   const registry = path.work === 'jobs' ? `--work-dir=${join(directory, 'registry')}` : '--registry=memory';
   const flags = ['--ip=127.0.0.1', '--port=0', '--log-level=warn', `--engine=${contender}`, registry];
   return start('master', METE, ['master', ...flags, ...tlsFlags, `--operators=${LOAD_PRINCIPAL}`]);
@@ -41,13 +41,13 @@ export async function openMaster(plan: SubjectPlan): Promise<Subject> {
   checkOpenFiles(sizes);
 
   let failure: string | undefined;
-  const tls = path.work === 'jobs' ? certificatesIn(directory) : null;
+  const tls = certificatesIn(directory);
   const server = startServer(plan, tls);
   process.once('exit', () => server.child.kill('SIGKILL'));
   server.child.once('exit', () => (failure = `the ${server.name} has exited: ${lastLine(server.log)}`));
 
   const master = await waitUntilReady(server);
-  const request = clientAt(master, null, TIMEOUT_MS, tls === null ? null : new Tls(tls));
+  const request = clientAt(master, null, TIMEOUT_MS, new Tls(tls));
   const worker = createWorker({
     workload,
     master,

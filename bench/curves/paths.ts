@@ -15,7 +15,7 @@ export type Contender = keyof typeof CONTENDERS;
 export interface Path {
   readonly name: string;
   readonly title: string;
-  /** Jobs are stored on disk, use TLS, and have a peer. */
+  /** Jobs are stored on disk, and have a peer. */
   readonly work: 'tasks' | 'jobs';
   readonly agents: number;
   /** Per second, from `ratesFrom`. */
@@ -71,7 +71,7 @@ export const PATHS: readonly Path[] = [
   },
   {
     name: 'jobs',
-    title: 'Single stored jobs with TLS',
+    title: 'Single stored jobs',
     work: 'jobs',
     agents: 1000,
     rates: ratesFrom(40, 7),

@@ -16,8 +16,8 @@ import { type Peer, Relay } from './relay.js';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-const [directory = '', tlsText = 'null'] = process.argv.slice(2);
-const tlsFiles = JSON.parse(tlsText) as TlsFiles | null;
+const [directory = '', tlsText = ''] = process.argv.slice(2);
+const tls = new Tls(JSON.parse(tlsText) as TlsFiles);
 const database = loadLmdb().open<Buffer, Buffer>({
   path: join(directory, 'registry'),
   noSubdir: false,
@@ -87,7 +87,7 @@ function onExchange(exchange: Exchange): void {
   });
 }
 
-const transport = await openTransport('auto', tlsFiles === null ? null : new Tls(tlsFiles), console.error);
+const transport = await openTransport('auto', tls, console.error);
 const { host, port } = await transport.listen({
   host: '127.0.0.1',
   port: 0,

@@ -16,7 +16,7 @@ import { masterSavingText, runsOf, steadyFigure } from './tables.js';
 const PATH_TITLES = {
   bulk: 'equal tasks in batches',
   single: 'different tasks, one at a time',
-  jobs: 'jobs stored on disk, over TLS',
+  jobs: 'jobs stored on disk',
 };
 
 function libraryRow(): string[] {
@@ -38,7 +38,7 @@ function masterRow(): string[] {
   );
 
   return [
-    'How much CPU time does C++ save a master?',
+    'How much CPU time does C++ save a master with TLS?',
     `an offer that a framework declines, with ${valueText(Number(agents), '')} agents`,
     `**${masterSavingText('master-declines')}**: ${native} instead of ${typescript}`,
   ];
@@ -51,7 +51,7 @@ function capacityRows(): string[][] {
     const { agents } = paths.find((path) => path.name === name)!;
     const capacity = capacityOf(runs.filter(({ path, contender }) => path === name && contender === 'native'))!;
     return [
-      at === 0 ? 'How much work does one master start?' : '',
+      at === 0 ? 'How much work does one master start, with TLS?' : '',
       `${title}, on ${valueText(agents, '')} agents`,
       `**${rateText(capacity)} a second**`,
     ];

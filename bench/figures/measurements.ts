@@ -15,8 +15,8 @@ const POOLS =
 const GATHERING =
   'bench offer-flow --quick --size agents=30 --size mix=gathering:3 --size percent=60 --size jobTasks=10 ' +
   '--contender mete-flow --contender mesos-flow';
-const DECLINES = 'load steady --size declines --rate 20 --warm-up 3secs --duration 10secs --allow-overload';
-const FULL = 'load mixed-tasks --size full --warm-up 7secs --duration 16secs --allow-overload';
+const DECLINES = 'load steady --size declines --rate 20 --warm-up 3secs --duration 10secs --allow-overload --tls';
+const FULL = 'load mixed-tasks --size full --warm-up 7secs --duration 16secs --allow-overload --tls';
 
 /** Flags that make a variant of a load test. */
 const VARIANTS = { mesos: '--master-flag offer-flow=mesos', typescript: '--engine typescript' };

@@ -101,14 +101,14 @@ test('contenders alternate, and a capacity that the generator limits is a lower 
   assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnr'.repeat(2));
   assert.match(
     capacityAnswer(runs, [JOBS]),
-    /^Single stored jobs with TLS: mete starts [\d,]+ jobs a second on 1,000 agents\. For comparison/,
+    /^Single stored jobs: mete starts [\d,]+ jobs a second on 1,000 agents\. For comparison/,
   );
   assert.deepEqual(
     markdownOf(capacityTable(runs, [JOBS]))
       .split('\n')
       .slice(2),
     [
-      '| Single stored jobs with TLS | 900/s ±30% | ≥ 2,000/s ±0% |',
+      '| Single stored jobs | 900/s ±30% | ≥ 2,000/s ±0% |',
       '| … at 80/s: p50, p99, CPU time | 2 ms, 30 ms, 4 ms | 2 ms, 30 ms, 4 ms |',
     ],
   );
