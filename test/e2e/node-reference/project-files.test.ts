@@ -317,6 +317,20 @@ test('a call lists the folder of a sent script, and then runs that script', { sk
   assert.deepEqual(await program(file, 'return call();'), [['widget.cjs'], 'widget\n']);
 });
 
+test('a program that gets the folder of a sent script finds all its files, or the call fails', { skip }, async () => {
+  project.write({ 'use/whole/a.cjs': '// a', 'use/part/b.cjs': '// b', 'use/part/unsent.txt': '' });
+  const file = writeWork(
+    'pass-folder',
+    `const scripts = [new URL('./whole/a.cjs', import.meta.url), new URL('./part/b.cjs', import.meta.url)];
+    const folder = dirname(fileURLToPath(scripts[argument])), { execSync, spawnSync } = await import('node:child_process');
+    return [spawnSync('ls', [folder]).stdout, execSync('cat ' + folder + '/*.cjs; true')].map(String);`,
+  );
+  const [whole, part] = await program(file, 'return [await call(0), await call(1)];');
+
+  assert.deepEqual(whole, ['a.cjs\n', '// a']);
+  assert.match(part, /part\/unsent\.txt, which was not sent/);
+});
+
 test('a caller without a home directory runs functions', { skip }, async () => {
   const body = `const os = (await import('node:os')).default;
     os.homedir = () => { throw new Error('uv_os_homedir returned ENOENT'); };

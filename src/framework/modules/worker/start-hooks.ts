@@ -1,7 +1,7 @@
 /** The threads and programs that code starts: they run sent copies, and threads and forks get the hooks, too. */
 import programs from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { basename, relative, resolve } from 'node:path';
+import fs, { existsSync } from 'node:fs';
+import { basename, dirname, relative, resolve } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { changeArguments, pathIn } from './change-arguments.js';
 import { linkPackages } from './link-trees.js';
@@ -61,7 +61,9 @@ class Starts {
     const directory = pathIn(options?.cwd);
     const hasHooks = given.includes(this.flags[0]!);
 
-    const words = settings.usesCopies ? given.map((word) => this.withScripts(word, directory)) : given;
+    const words = settings.usesCopies
+      ? given.map((word) => this.withFolders(this.withScripts(word, directory)))
+      : given;
     this.fetchImports(words, hasHooks);
 
     if (directory !== null && this.needsCopyOf(directory, given))
@@ -102,6 +104,23 @@ class Starts {
 
     const entersCopy = !isReal && target.startsWith('/') && this.needsCopyOf(base, [word]);
     return entersCopy ? text.replace(CD, (command) => command.replace(target, () => folder + target)) : text;
+  }
+
+  /** Replaces a folder of sent scripts that the agent lacks, if it is named by itself or for a pattern in it. */
+  private withFolders(word: string): string {
+    const { settings, index } = this.demand;
+    let text = word;
+    for (const folder of new Set(index.ownFiles.map((file) => dirname(file)))) {
+      if (!text.includes(folder) || withRealPaths(() => existsSync(folder))) continue;
+
+      const whole = String.raw`${PATH_START}${escaped(folder)}(?=/?(?![^${PATH_ENDS}])|['"]?/[^/${PATH_ENDS}]*[*?])`;
+      text = text.replace(new RegExp(whole, 'g'), () => {
+        // If the copy lacks files of the caller, this listing makes the start of the program fail the call.
+        fs.readdirSync(folder);
+        return forOthers(settings.ownFolder) + folder;
+      });
+    }
+    return text;
   }
 
   /** One download replaces many. Without the hooks, a script could not fetch at all. */
