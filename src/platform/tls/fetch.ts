@@ -35,7 +35,8 @@ export interface HttpResponse {
 
 /**
  * Connections that the requests of one identity to one kind of server reuse. The pool checks the certificates, since
- * Node 26 closes the connection of a request that has its own check. A resumed session would skip that check.
+ * Node 26 closes the connection of a request that has its own check. TLS sessions are not cached, because a
+ * resumed one would skip the check.
  */
 export function clusterPool(tls: TlsIdentity | null, server: Purpose, options: AgentOptions = {}): Agent {
   if (tls === null) return createPool(false, options);

@@ -5,8 +5,8 @@ import type { FrameworkPlan } from '../workloads/model/workload.js';
 
 /** An explanation costs the master a pass over all agents. */
 const MOST_ROLES = 10;
-/** The test goes on submitting while it waits, and with quotas each explanation may take seconds. */
-const PATIENCE_MS = 2000;
+/** The timeout for `/why`, which can take seconds with quotas. The load test keeps submitting tasks until it ends. */
+const TIMEOUT_MS = 2000;
 
 /** The reason of the role whose last offer is oldest. Undefined if the master gives none in time; it never rejects. */
 export async function readWaitReason(
@@ -14,7 +14,7 @@ export async function readWaitReason(
   frameworks: readonly Pick<FrameworkPlan, 'role'>[],
 ): Promise<string | undefined> {
   const roles = [...new Set(frameworks.map(({ role }) => role))].slice(0, MOST_ROLES);
-  const late = delay(PATIENCE_MS, [], { ref: false });
+  const late = delay(TIMEOUT_MS, [], { ref: false });
   // The test has its result also if the master is older, or denies the request.
   const results = await Promise.allSettled(
     roles.map((role) => Promise.race([request(`/why?${new URLSearchParams({ role }).toString()}`), late])),

@@ -21,7 +21,7 @@ import { sendKill } from './kill.js';
 const MAX_REPORTED_LOSSES = 100_000;
 
 /** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
-const KILL_PATIENCE_MS = 60_000;
+const KILL_TIMEOUT_MS = 60_000;
 
 /** Whether the framework must not be told this state of a task. */
 export function isWithheld({ losses }: Framework, taskId: TaskId, state: TaskState): boolean {
@@ -82,6 +82,6 @@ export function noteLaunch(
 function killDuplicate(state: MasterState, task: Task, effects: MasterEffect[]): void {
   info(effects, 'killing a task that was reported as lost', { framework: task.framework.id, task: task.id });
   const graceMs = task.extras.killPolicy?.gracePeriodMs ?? 0;
-  task.kill = { policy: undefined, hiddenUntilMs: state.nowMs + graceMs + KILL_PATIENCE_MS };
+  task.kill = { policy: undefined, hiddenUntilMs: state.nowMs + graceMs + KILL_TIMEOUT_MS };
   sendKill(task, effects);
 }
