@@ -6,6 +6,7 @@ import { checkResources } from '../checks/basic-checks.js';
 import { checkPort, withPort } from '../checks/task-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 import { OfferedValues } from './offered-values.js';
+import { PlainOffer } from './plain-offer.js';
 import type { RowMarks } from './row-marks.js';
 
 /** Row numbers; null: all rows of a table. */
@@ -154,7 +155,7 @@ export class OfferColumns implements OfferRows {
     const { framework, role } = this.clients[row]!;
     const agentId = this.agentIds[row]!;
     const resources = this.values[row]!.resources(this.valueNumbers[row]!);
-    return { frameworkId: framework.id, role: role.name, agentId, resources, unavailability: null };
+    return new PlainOffer(framework.id, role.name, agentId, resources);
   }
 
   toAllocation(): Allocation {
