@@ -50,9 +50,9 @@ export class OfferedValues {
     return (this.unpacked[number] ??= this.unpack(number));
   }
 
-  /** Whether the argument is the same object that `resources` has returned. */
-  is(number: number, resources: Resources): boolean {
-    return this.unpacked[number] === resources;
+  /** Whether the argument is the object that `resources` has returned. `===` would miss the CPU cache. */
+  is(number: number, resources: unknown): boolean {
+    return resources !== undefined && Object.is(this.unpacked[number], resources);
   }
 
   contains(number: number, resources: Resources): boolean {

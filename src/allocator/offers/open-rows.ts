@@ -14,6 +14,8 @@ export class OpenRows {
   private next = 0;
   /** 1 for each row that was answered without a change of its agent being noted. */
   private closed = new Uint8Array(0);
+  /** The number of rows that are not `closed`. If it is 0, the end of a task need not look for its row. */
+  private unanswered = 0;
 
   constructor(private readonly state: AllocatorState) {}
 
@@ -21,6 +23,7 @@ export class OpenRows {
   replace(offers: OfferColumns): OfferColumns {
     this.offers = offers;
     this.next = 0;
+    this.unanswered = offers.count;
     if (offers.count > this.closed.length) this.closed = new Uint8Array(2 * offers.count);
     else this.closed.fill(0, 0, offers.count);
     return offers;
@@ -29,18 +32,21 @@ export class OpenRows {
   /** Notes the answer to an open row. */
   close(row: number): void {
     this.closed[row] = 1;
+    this.unanswered--;
     this.state.ledger.noteAnswer(this.offers.agents[row]!);
   }
 
   /** The open row that contains a return, or -1. The arguments need not have been checked. */
   find(frameworkId: string, agentId: string, role: string, resources: Resources): number {
     const { offers, state } = this;
-    const row = this.rowOn(agentId);
+    const row = this.unanswered === 0 ? -1 : this.rowOn(agentId);
     if (row < 0 || !this.isOpen(row)) return -1;
     if (!state.clients.hasNames(offers.clientNumbers[row]!, frameworkId, role)) return -1;
 
-    const isPart = resources instanceof Resources && offers.values[row]!.contains(offers.valueNumbers[row]!, resources);
-    return isPart && !resources.isEmpty ? row : -1;
+    const values = offers.values[row]!;
+    const number = offers.valueNumbers[row]!;
+    if (values.is(number, resources)) return row;
+    return resources instanceof Resources && !resources.isEmpty && values.contains(number, resources) ? row : -1;
   }
 
   /** The client of an open row, if it states a demand; otherwise null. */
