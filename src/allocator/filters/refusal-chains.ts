@@ -23,7 +23,9 @@ export class RefusalChains {
   countNew(refusal: number): void {
     const at = refusal * COLUMNS;
     if (at >= this.cells.length) this.cells = grown(Int32Array, this.cells, 2 * at + 128);
-    if (this.cells[at]!++ === 0) this.cells[at + FIRST] = -1;
+
+    // This has no branch, because a wrong prediction would keep the CPU from overlapping the cache misses of calls.
+    this.cells[at + FIRST]! |= (this.cells[at]!++ - 1) >> 31;
   }
 
   countEnded(refusal: number): void {

@@ -1,37 +1,50 @@
 /**
  * Interns lots by their packed form. In a cluster in use, most offers differ, but their single amounts recur. Offers
- * live until the next run, so the garbage collector would copy each new lot twice.
+ * live until the next run, so the garbage collector would copy each new lot.
  *
- * The table is direct-mapped. It has a copy of each key, because reading the lots would miss the CPU cache.
+ * The table is direct-mapped. It has one number as the key of each lot, because reading the lots would miss the CPU
+ * cache.
  */
 import { mix32 } from '../../base/mix32.js';
 import type { Lot } from '../../resources/lot.js';
-import { lotEnd } from '../engine/packed-lots.js';
+import { LOT_HEAD } from '../engine/packed-lots.js';
 
 const SLOTS = 16_384;
 
-/** The length of a packed lot with one range. Longer lots are not interned. */
-const KEY_LENGTH = 4;
+/** The bounds below which the parts of a lot fit into a key without rounding. */
+const DESCRIPTORS = 2 ** 11;
+const AMOUNTS = 2 ** 42;
+const RANGE_ENDS = 2 ** 21;
+
+/** Stands for a lot that is not interned. An empty slot has this key, so it matches no lot. */
+const NO_KEY = 0;
 
 export class SharedLots {
-  private readonly keys = new Float64Array(SLOTS * KEY_LENGTH);
+  private readonly keys = new Float64Array(SLOTS);
   private readonly lots = new Array<Lot>(SLOTS);
 
   constructor(private readonly unpack: (numbers: Float64Array, at: number) => Lot) {}
 
-  /** The lot that is packed at `numbers[at]`. Its amount is never 0, so it differs from the key of an empty slot. */
+  /** The lot that is packed at `numbers[at]`. */
   at(numbers: Float64Array, at: number): Lot {
-    const length = lotEnd(numbers, at) - at;
-    if (length > KEY_LENGTH) return this.unpack(numbers, at);
+    const descriptor = numbers[at]!;
+    const content = contentKey(numbers, at);
+    if (content === NO_KEY || descriptor >= DESCRIPTORS) return this.unpack(numbers, at);
 
-    const slot = mix32(Math.imul(numbers[at]!, 0x9e3779b1) ^ numbers[at + length - 1]!) & (SLOTS - 1);
-    const { keys, lots } = this;
-    const key = slot * KEY_LENGTH;
-    let equal = 0;
-    while (equal < length && keys[key + equal] === numbers[at + equal]) equal++;
-    if (equal === length) return lots[slot]!;
+    const key = content * DESCRIPTORS + descriptor;
+    const slot = mix32(Math.imul(descriptor, 0x9e3779b1) ^ content) & (SLOTS - 1);
+    if (this.keys[slot] === key) return this.lots[slot]!;
 
-    for (let i = 0; i < length; i++) keys[key + i] = numbers[at + i]!;
-    return (lots[slot] = this.unpack(numbers, at));
+    this.keys[slot] = key;
+    return (this.lots[slot] = this.unpack(numbers, at));
   }
+}
+
+/** A number below `AMOUNTS` that identifies an amount or a single range; `NO_KEY` for larger lots. */
+function contentKey(numbers: Float64Array, at: number): number {
+  const amount = numbers[at + 1]!;
+  if (amount > 0) return amount < AMOUNTS ? amount : NO_KEY;
+
+  const end = numbers[at + LOT_HEAD + 1]!;
+  return amount === -2 && end < RANGE_ENDS ? numbers[at + LOT_HEAD]! * RANGE_ENDS + end : NO_KEY;
 }

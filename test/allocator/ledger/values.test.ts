@@ -54,6 +54,17 @@ test('a codec unpacks what it has packed, also after it has learnt other values'
   await fc.assert(fc.property(fc.array(resources), roundTrips), { numRuns: seedCount(200) });
 });
 
+test('values that share their lots are those that were packed, also at the limits of the keys', async () => {
+  const limits = [2 ** 21 - 1, 2 ** 21].flatMap((end) => [0, 1, end].map((begin) => res(`ports:[${begin}-${end}]`)));
+  const amounts = [-1, 0, 1].map((more) => res(`mem:${(2 ** 42 + more) / 1000}`));
+  const roundTrips = (list: Resources[]): void => {
+    const { codec, pack } = start();
+    const all = [...list, ...limits, ...amounts, res('ports:[0-0]'), res('ports:[1-1]')];
+    for (const value of [...all, ...all]) assertSame(codec.unpackOneOfMany(pack(value), 0), value);
+  };
+  await fc.assert(fc.property(fc.array(resources), roundTrips), { numRuns: seedCount(200) });
+});
+
 test('a codec packs a value with a port as their sum', async () => {
   const packsSum = (value: Resources, port: number): void => {
     const { codec } = start();
