@@ -113,49 +113,50 @@ bool Ledger::releaseHolding(int client, int agent) {
   return true;
 }
 
-/** Returns are on scattered agents, so without prefetching each would cause several cache misses. */
-void Ledger::prefetchToSubtract(std::span<const Return> returns, size_t at) const {
-  const auto prefetchList = [this](const Return& one) { holdings_.prefetchList(one.agent); };
-  const auto prefetchEntries = [this](const Return& one) { holdings_.prefetchEntries(one.agent); };
-  const auto prefetchHolding = [this](const Return& one) {
-    const int place = holdings_.find(one.agent, one.client);
+/**
+ * Prefetches for the first pass of a release, for the second, or for both. Returns are on scattered agents, so each
+ * would otherwise cause several cache misses.
+ */
+void Ledger::prefetchFor(std::span<const Return> returns, size_t at, bool isToSubtract, bool isToFree) const {
+  const auto prefetchLists = [&](const Return& one) {
+    holdings_.prefetchList(one.agent);
+    if (!isToFree) return;
+
+    agents_.prefetchAgent(one.agent);
+    values_.prefetchValue(one.unused);
+    roles_.prefetchClient(one.client);
+  };
+  const auto prefetchEntries = [&](const Return& one) {
+    holdings_.prefetchEntries(one.agent);
+    if (!isToFree) return;
+
+    values_.prefetchValue(agents_.agents[one.agent].value);
+    values_.prefetchHead(one.heldBefore);
+    forest_.prefetchNode(roles_.clients[one.client].node);
+  };
+  const auto prefetchValues = [&](const Return& one) {
+    if (isToFree) {
+      // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
+      const Agent& agent = agents_.agents[one.agent];
+      if (agent.taken && agent.value == one.unused) return;
+
+      agents_.prefetchColumns(one.agent);
+      values_.prefetchLots(agent.taken ? one.unused : agent.value);
+    }
+
+    const int place = isToSubtract ? holdings_.find(one.agent, one.client) : -1;
     if (place < 0 || holdings_.value(one.agent, place) == one.unused) return;
 
     values_.prefetchValue(holdings_.value(one.agent, place));
     values_.prefetchValue(one.unused);
   };
-  prefetchInTurns(returns, at, prefetchList, prefetchEntries, prefetchHolding);
-}
-
-void Ledger::prefetchToFree(std::span<const Return> returns, size_t at) const {
-  const auto prefetchLists = [this](const Return& one) {
-    holdings_.prefetchList(one.agent);
-    agents_.prefetchAgent(one.agent);
-    values_.prefetchValue(one.unused);
-    roles_.prefetchClient(one.client);
-  };
-  const auto prefetchEntries = [this](const Return& one) {
-    holdings_.prefetchEntries(one.agent);
-    values_.prefetchHead(agents_.agents[one.agent].value);
-    values_.prefetchHead(one.heldBefore);
-    forest_.prefetchNode(roles_.clients[one.client].node);
-  };
-  const auto prefetchAmounts = [this](const Return& one) {
-    // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
-    const Agent& agent = agents_.agents[one.agent];
-    if (agent.taken && agent.value == one.unused) return;
-
-    agents_.prefetchColumns(one.agent);
-    values_.prefetchLots(agent.taken ? one.unused : agent.value);
-  };
-  prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchAmounts);
+  prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchValues);
 }
 
 /** Subtracts the returns from their holdings, up to the first one that is not held. The result is their number. */
 METE_NOINLINE METE_FLATTEN size_t Ledger::subtractAll(std::span<Return> returns) {
   for (size_t at = 0; at < returns.size(); at++) {
-    prefetchToSubtract(returns, at);
-    if (returns.size() <= CACHED_RETURNS) prefetchToFree(returns, at);
+    prefetchFor(returns, at, true, returns.size() <= CACHED_RETURNS);
     if (!subtract(returns[at])) return at;
   }
   return returns.size();

@@ -95,7 +95,7 @@ class Ledger {
     }
 
     for (size_t at = 0; at < held; at++) {
-      if (held > CACHED_RETURNS) prefetchToFree(returns, at);
+      if (held > CACHED_RETURNS) prefetchFor(returns, at, false, true);
 
       const Return& one = returns[at];
       if (one.unused != EMPTY) freeSubtracted(one.client, one.agent, one.unused);
@@ -119,8 +119,7 @@ class Ledger {
   /** The data of up to this many returns stays in the cache, so the first pass of a release prefetches for both. */
   static constexpr size_t CACHED_RETURNS = 256;
 
-  void prefetchToSubtract(std::span<const Return> returns, size_t at) const;
-  void prefetchToFree(std::span<const Return> returns, size_t at) const;
+  void prefetchFor(std::span<const Return> returns, size_t at, bool isToSubtract, bool isToFree) const;
   size_t subtractAll(std::span<Return> returns);
   bool subtract(Return& one);
   void restore(std::span<Return> subtracted);

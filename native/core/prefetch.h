@@ -25,6 +25,7 @@ void prefetchInTurns(std::span<const Item> items, size_t at, auto first, auto se
   if (at == 0) {
     for (size_t early = 0; early < end && early < 3 * APART; early++) first(items[early]);
     for (size_t early = 0; early < end && early < 2 * APART; early++) second(items[early]);
+    for (size_t early = 0; early < end && early < APART; early++) third(items[early]);
   }
 
   if (at + 3 * APART < end) first(items[at + 3 * APART]);

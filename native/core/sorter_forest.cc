@@ -197,10 +197,21 @@ METE_NOINLINE void SorterForest::putIn(int parent, int node) {
   nodes_[node].ordered = true;
 }
 
+/** Works like `reposition`, by a step of insertion sort. Among few siblings, that is faster than a search. */
+void SorterForest::repositionAmongFew(std::span<int32_t> order, int node) {
+  auto at = std::ranges::find(order, node);
+  rekey(node);
+  for (; at + 1 != order.end() && isUsuallyBefore(at[1], node); ++at) *at = at[1];
+  for (; at != order.begin() && isUsuallyBefore(node, at[-1]); --at) *at = at[-1];
+  *at = node;
+}
+
 /** Moves a child to the position of its new key. */
 void SorterForest::reposition(int parent, int node) {
   SiblingOrder& order = families_[parent].order;
   const size_t length = order.size();
+  if (length <= SMALL) return repositionAmongFew(order.nodes(), node);
+
   const size_t from = placeOf(order, node);
   rekey(node);
   if (from + 1 < length && isUsuallyBefore(order[length - 1], node)) {

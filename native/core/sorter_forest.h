@@ -227,6 +227,7 @@ class SorterForest {
   void takeOut(int parent, int node);
   void putIn(int parent, int node);
   void reposition(int parent, int node);
+  void repositionAmongFew(std::span<int32_t> order, int node);
 
   void refresh(int parent) {
     if (parent == HierarchicalShares::ROLES) checkSaturation();
