@@ -1,4 +1,5 @@
 /** HTTP client of masters for the commands that show the state of a cluster. */
+import type { Agent } from 'node:http';
 import type { ErrorFacts } from '../../base/error-facts.js';
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
@@ -7,7 +8,7 @@ import { type Credential, TOKEN_HINT } from '../../base/credential.js';
 import { authorizationOf } from '../../platform/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
-import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
+import { clusterPool, type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { explainTls } from '../../platform/tls/tls-errors.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
@@ -16,6 +17,9 @@ import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
 const TIMEOUT_MS = 10_000;
+
+/** Idle connections are closed soon, because a proxy or a firewall may drop them silently. */
+const IDLE_MS = 4000;
 
 /** A request waits for a new leader for this many of its timeouts; by default, that is three session timeouts. */
 const ELECTION_TIMEOUTS = 3;
@@ -62,7 +66,8 @@ export function clientFor(
   cancel?: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): MasterClient {
-  const call = { credential, flagName, timeoutMs, tls, cancel };
+  const pool = tls === null ? undefined : clusterPool(tls, 'master', { timeout: IDLE_MS });
+  const call = { credential, flagName, timeoutMs, tls, cancel, pool };
   let found: string | null = null;
   const send: MasterClient = async (path, body, read) => {
     if (place.type === 'election') {
@@ -237,6 +242,8 @@ interface RequestOptions {
   readonly timeoutMs: number;
   /** Null: clear text. */
   readonly tls: TlsIdentity | null;
+  /** Saves commands that poll a handshake for each read. A change gets a new connection, which cannot be stale. */
+  readonly pool?: Agent | undefined;
   readonly read?: ReadChunks | undefined;
   readonly cancel?: AbortSignal | undefined;
 }
@@ -276,7 +283,7 @@ function mayRepeat(error: unknown, body: unknown, { signal }: Deadline): boolean
 }
 
 async function request(address: string, path: string, options: RequestOptions, body?: unknown): Promise<unknown> {
-  const { credential, flagName, timeoutMs, tls, redirects = 0, isElected = false, read, cancel } = options;
+  const { credential, flagName, timeoutMs, tls, redirects = 0, isElected = false, pool, read, cancel } = options;
   const unavailable = (reason: string, cause?: unknown): MeteError =>
     new MeteError('UNAVAILABLE', {
       field: flagName,
@@ -324,7 +331,7 @@ async function request(address: string, path: string, options: RequestOptions, b
       ...(credential && { authorization: authorizationOf(credential) }),
       ...(body === undefined || isRaw ? {} : { 'content-type': 'application/json' }),
     };
-    const call = body === undefined ? {} : { method: 'POST', body: isRaw ? body : JSON.stringify(body) };
+    const call = body === undefined ? { pool } : { method: 'POST', body: isRaw ? body : JSON.stringify(body) };
     deadline.start();
     const { signal } = deadline;
     const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;

@@ -24,12 +24,20 @@ export function openRequest(url: string | URL, options: RequestOptions): ClientR
 }
 
 /** Resolves when the headers have arrived; the caller reads or destroys the body. Redirects are not followed. */
-export function requestResponse(url: string | URL, given: HttpRequestOptions): Promise<IncomingMessage> {
+export async function requestResponse(url: string | URL, given: HttpRequestOptions): Promise<IncomingMessage> {
   const { body, onRequest, ...options } = given;
+  const sent = openRequest(url, options);
 
-  return new Promise((resolve, reject) => {
-    const sent = openRequest(url, options).once('response', resolve).on('error', reject);
-    onRequest?.(sent);
-    sent.end(body);
-  });
+  try {
+    return await new Promise((resolve, reject) => {
+      sent.once('response', resolve).on('error', reject);
+      onRequest?.(sent);
+      sent.end(body);
+    });
+  } catch (error) {
+    // The server may have closed an idle connection just now. Only a read can be repeated without harm.
+    const isStale = sent.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+    if (isStale && sent.method === 'GET') return requestResponse(url, given);
+    throw error;
+  }
 }

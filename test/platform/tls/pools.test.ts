@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { ROOT } from '../../../scripts/lib/process.mjs';
+import { clientFor } from '../../../src/clients/cli/master-client.js';
 import { createHttpClient } from '../../../src/platform/http/client.js';
 import {
   type Certificate,
@@ -21,10 +22,14 @@ import { trusting } from '../../../src/platform/tls/tls.js';
 const AUTHORITY = createAuthority({ name: 'test', days: 2 });
 const ofJob = () => selfSignedCertificate({ name: 'job', hosts: ['elsewhere'], days: 1 });
 
-/** The URL of a server that responds with the number of its connections so far. */
+/** The URL of a server that responds with the number of its connections so far. The first `/cut` gets no response. */
 async function serve(t: TestContext, { cert, key }: Certificate): Promise<string> {
   let connections = 0;
-  const server = createServer({ cert, key }, (_request, response) => response.end(String(connections)));
+  let cuts = 0;
+  const server = createServer({ cert, key }, (request, response) => {
+    if (request.url === '/cut' && cuts++ === 0) request.socket.destroy();
+    else response.end(String(connections));
+  });
   server.on('connection', () => connections++);
   t.after(() => server.close().closeAllConnections());
 
@@ -42,6 +47,16 @@ test('the pool of a cluster keeps its connection, and refuses a certificate for 
   const url = await serveAs('127.0.0.1');
   assert.deepEqual([await get(url), await get(url), await get(url)], ['1', '1', '1']);
   await assert.rejects(get(await serveAs('elsewhere')), /has another name/);
+});
+
+test('a command reads from its master over one connection, replaces a closed one, and sends changes apart', async (t) => {
+  const url = await serve(t, issueCertificate(AUTHORITY, { name: 'master', hosts: ['127.0.0.1'], days: 1 }));
+  const addresses = [{ host: '127.0.0.1', port: Number(new URL(url).port) }];
+  const request = clientFor({ type: 'addresses', addresses }, null, trusting(AUTHORITY.cert));
+
+  assert.deepEqual([await request('/jobs'), await request('/jobs'), await request('/jobs')], [1, 1, 1]);
+  assert.equal(await request('/cut'), 2);
+  assert.deepEqual([await request('/jobs', {}), await request('/jobs', {})], [3, 4]);
 });
 
 test('an executor keeps its connection to a job, but only for the certificate of that job', async (t) => {
