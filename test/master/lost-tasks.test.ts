@@ -63,6 +63,14 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     );
   });
 
+  test(`a lost task whose agent was ${name} is killed on its return if its framework has asked for that`, () => {
+    const { world, framework, agent, comeBack } = scene();
+    lose(world, agent);
+    framework.send({ type: 'KILL', taskId: asTask('t') });
+
+    assert.equal(comeBack().takeOne('KILL_TASK').taskId, 't');
+  });
+
   test(`a framework that never retries gets the result of a lost task whose agent was ${name}`, () => {
     const { world, framework, agent, states, comeBack } = scene();
     lose(world, agent);

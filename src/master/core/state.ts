@@ -126,7 +126,7 @@ export interface Framework {
 export interface Losses {
   /** The number of the framework's ACCEPT calls with launches. */
   accepts: number;
-  /** For each of them: `accepts` at the time of the report. The oldest are evicted. */
+  /** For each of them: `accepts` at the time of the report, or -1 after a KILL. The oldest are evicted. */
   readonly reported: Map<TaskId, number>;
   /** Those that have returned, and run until the framework's next launch. */
   readonly returned: Set<Task>;

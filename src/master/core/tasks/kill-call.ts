@@ -5,6 +5,7 @@ import { frameworkOfTask } from '../frameworks/job-frameworks.js';
 import { warn } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { killTask } from './kill.js';
+import { noteKill } from './lost-tasks.js';
 import { reconcile } from './reconcile.js';
 
 export function kill(state: MasterState, framework: Framework, call: MessageOf<'KILL'>, effects: MasterEffect[]): void {
@@ -15,6 +16,7 @@ export function kill(state: MasterState, framework: Framework, call: MessageOf<'
     // There is no such task to kill. Answer as for RECONCILE: tell the framework what is known about this task id.
     const wanted = agentId === undefined ? { taskId } : { taskId, agentId };
     reconcile(state, framework, { type: 'RECONCILE', tasks: [wanted] }, effects);
+    noteKill(framework, taskId);
     return;
   }
   if (agentId !== undefined && agentId !== task.agentId) {

@@ -1,7 +1,7 @@
 /**
  * Tasks that return after their framework was told TASK_LOST. Most frameworks launch the work again, and it must not
  * run twice. Others never retry, and need the result. The master cannot tell a retry from other work, so it kills such
- * a task as soon as the framework has launched anything since the report, and lets it run until then.
+ * a task as soon as the framework has launched anything since the report, or has asked for the kill. Until then it runs.
  *
  * For the framework, TASK_LOST stays the end of the task, since a second end would make it retry a second time. It gets
  * no further status but a **result**: TASK_FINISHED, or TASK_FAILED while it has launched nothing. Only a framework that
@@ -22,6 +22,9 @@ const MAX_REPORTED_LOSSES = 100_000;
 
 /** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
 const KILL_TIMEOUT_MS = 60_000;
+
+/** Takes the place of the number of accepts in the report of a task that the framework has killed. It equals none. */
+const KILLED = -1;
 
 /** Whether the framework must not be told this state of a task. */
 export function isWithheld({ losses }: Framework, taskId: TaskId, state: TaskState): boolean {
@@ -55,6 +58,11 @@ export function noteReturn(state: MasterState, task: Task, effects: MasterEffect
 
   if (acceptsAtReport === losses.accepts) losses.returned.add(task);
   else killDuplicate(state, task, effects);
+}
+
+/** Call it when a framework kills a task that the master does not have. The task may still return. */
+export function noteKill({ losses }: Framework, taskId: TaskId): void {
+  if (losses.reported.has(taskId)) losses.reported.set(taskId, KILLED);
 }
 
 /** Call it before a reconciliation of the task is answered. */
