@@ -322,13 +322,37 @@ test('a program that gets the folder of a sent script finds all its files, or th
   const file = writeWork(
     'pass-folder',
     `const scripts = [new URL('./whole/a.cjs', import.meta.url), new URL('./part/b.cjs', import.meta.url)];
-    const folder = dirname(fileURLToPath(scripts[argument])), { execSync, spawnSync } = await import('node:child_process');
-    return [spawnSync('ls', [folder]).stdout, execSync('cat ' + folder + '/*.cjs; true')].map(String);`,
+    const [at, way] = argument, folder = dirname(fileURLToPath(scripts[at]));
+    const { execSync, spawnSync } = await import('node:child_process');
+    if (way === 'argument') return String(spawnSync('ls', [folder]).stdout);
+    return String(way === 'pattern' ? execSync('basename -a ' + folder + '/*; true') : execSync('ls', { cwd: folder }));`,
   );
-  const [whole, part] = await program(file, 'return [await call(0), await call(1)];');
+  const results = await program(
+    file,
+    `const all = [];
+    for (const options of [{}, { files: ['README.md'] }])
+      for (const way of ['argument', 'pattern', 'cwd']) all.push([await call([0, way], options), await call([1, way], options)]);
+    return all;`,
+  );
 
-  assert.deepEqual(whole, ['a.cjs\n', '// a']);
-  assert.match(part, /part\/unsent\.txt, which was not sent/);
+  assert.equal(results.length, 6);
+  for (const [whole, part] of results) {
+    assert.equal(whole, 'a.cjs\n');
+    assert.match(part, /part\/unsent\.txt, which was not sent/);
+  }
+});
+
+test('a program that names a sent script may work in its partly sent folder', { skip }, async () => {
+  project.write({ 'use/tools/hello.cjs': '// hello', 'use/tools/unsent.txt': '' });
+  const file = writeWork(
+    'enter-folder',
+    `const folder = dirname(fileURLToPath(new URL('./tools/hello.cjs', import.meta.url)));
+    const { execSync } = await import('node:child_process');
+    return [execSync('cat hello.cjs', { cwd: folder }), execSync('cd ' + folder + ' && cat hello.cjs')].join();`,
+  );
+  const results = await program(file, "return [await call(), await call(0, { files: ['README.md'] })];");
+
+  assert.deepEqual(results, ['// hello,// hello', '// hello,// hello']);
 });
 
 test('a caller without a home directory runs functions', { skip }, async () => {

@@ -4,7 +4,7 @@ import fs, { existsSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { changeArguments, pathIn } from './change-arguments.js';
-import { linkPackages } from './link-trees.js';
+import { isBelow, linkPackages } from './link-trees.js';
 import type { OnDemand } from './on-demand.js';
 import { withRealPaths } from './real-paths.js';
 import type { SentCopies } from './sent-copies.js';
@@ -22,6 +22,11 @@ function forOthers(path: string): string {
 
 function escaped(text: string): string {
   return text.replace(/[^\w/]/g, '\\$&');
+}
+
+/** The folder that a line for a shell enters; empty if there is none. */
+function enteredBy(line: string): string {
+  return CD.exec(line)?.slice(1).join('') ?? '';
 }
 
 /** The program with its arguments, or the line for a shell. */
@@ -61,24 +66,26 @@ class Starts {
     const directory = pathIn(options?.cwd);
     const hasHooks = given.includes(this.flags[0]!);
 
-    const words = settings.usesCopies
-      ? given.map((word) => this.withFolders(this.withScripts(word, directory)))
-      : given;
+    const folders = this.partialFolders();
+    const scripts = settings.usesCopies ? given.map((word) => this.withScripts(word, directory)) : given;
+    const words = scripts.map((word) => this.withFolders(word, folders));
     this.fetchImports(words, hasHooks);
+    if (directory === null) return words;
 
-    if (directory !== null && this.needsCopyOf(directory, given))
-      options!.cwd = forOthers(settings.ownFolder + directory);
+    const whole = resolve(directory);
+    if (this.needsCopyOf(whole, given)) options!.cwd = forOthers(settings.ownFolder + whole);
+    else if (folders.includes(whole) && !this.namesScript(given)) options!.cwd = this.checkedPlaceOf(whole);
     return words;
   }
 
-  /** The copy of a folder lacks all but the sent scripts, so a program works in it only if it names one. */
+  /** A program that names a sent script may work in its folder, even if that lacks other files. */
+  private namesScript(words: Words): boolean {
+    return this.demand.index.ownFiles.some((file) => words.some((word) => word.includes(basename(file, '.js'))));
+  }
+
   private needsCopyOf(folder: string, words: Words): boolean {
-    const { settings, index } = this.demand;
-    const isNamed = (file: string): boolean => words.some((word) => word.includes(basename(file, '.js')));
-    return (
-      index.ownFiles.some(isNamed) &&
-      withRealPaths(() => !existsSync(folder) && existsSync(settings.ownFolder + folder))
-    );
+    const { ownFolder } = this.demand.settings;
+    return this.namesScript(words) && withRealPaths(() => !existsSync(folder) && existsSync(ownFolder + folder));
   }
 
   private withScripts(word: string, directory: string | null): string {
@@ -88,7 +95,7 @@ class Starts {
     if (index.ownFiles.includes(path)) return folder + path;
 
     // In a folder that the agent has, a relative name would mean its old script.
-    const target = CD.exec(word)?.slice(1).join('') ?? '';
+    const target = enteredBy(word);
     const base = resolve(directory ?? '', target);
     const isReal = base !== process.cwd() && withRealPaths(() => existsSync(base));
 
@@ -106,21 +113,40 @@ class Starts {
     return entersCopy ? text.replace(CD, (command) => command.replace(target, () => folder + target)) : text;
   }
 
-  /** Replaces a folder of sent scripts that the agent lacks, if it is named by itself or for a pattern in it. */
-  private withFolders(word: string): string {
-    const { settings, index } = this.demand;
+  /** Checks and replaces each of these partial folders that is named by itself, or for a pattern in it. */
+  private withFolders(word: string, folders: readonly string[]): string {
     let text = word;
-    for (const folder of new Set(index.ownFiles.map((file) => dirname(file)))) {
-      if (!text.includes(folder) || withRealPaths(() => existsSync(folder))) continue;
+    for (const folder of folders) {
+      if (!text.includes(folder) || (folder === enteredBy(word) && this.namesScript([word]))) continue;
 
       const whole = String.raw`${PATH_START}${escaped(folder)}(?=/?(?![^${PATH_ENDS}])|['"]?/[^/${PATH_ENDS}]*[*?])`;
-      text = text.replace(new RegExp(whole, 'g'), () => {
-        // If the copy lacks files of the caller, this listing makes the start of the program fail the call.
-        fs.readdirSync(folder);
-        return forOthers(settings.ownFolder) + folder;
-      });
+      text = text.replace(new RegExp(whole, 'g'), () => this.checkedPlaceOf(folder));
     }
     return text;
+  }
+
+  /**
+   * The folders of sent scripts that may have more files for the caller, by the paths that code knows: the originals
+   * that the agent lacks, and their places among the sent files. The working directory is known to have only those.
+   */
+  private partialFolders(): string[] {
+    const { settings, index } = this.demand;
+    const originals = [...new Set(index.ownFiles.map((file) => dirname(file)))];
+    const missing = withRealPaths(() => originals.filter((folder) => settings.usesCopies && !existsSync(folder)));
+
+    const placed = settings.folders.filter(([here]) => here !== settings.ownFolder);
+    const inner = originals.filter((folder) => !placed.some(([, there]) => isBelow(folder, there)));
+    const moved = placed.flatMap(([here, there]) =>
+      inner.filter((folder) => isBelow(there, folder)).map((folder) => here + folder.slice(there.length)),
+    );
+    return [...missing, ...withRealPaths(() => moved.filter((folder) => existsSync(folder)))];
+  }
+
+  /** Where a program finds one of the `partialFolders`. If that lacks files of the caller, its start fails the call. */
+  private checkedPlaceOf(folder: string): string {
+    // The hooks of the project note the unsent entries of a listing.
+    fs.readdirSync(folder);
+    return withRealPaths(() => existsSync(folder)) ? folder : forOthers(this.demand.settings.ownFolder) + folder;
   }
 
   /** One download replaces many. Without the hooks, a script could not fetch at all. */
