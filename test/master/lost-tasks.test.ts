@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskMessage } from '../../src/protocol/messages/task.js';
 import { launched, reregisterAgent, running } from './agent-fixtures.js';
-import { type AgentPeer, asTask, World } from './harness.js';
+import { type AgentPeer, asTask, task, World } from './harness.js';
 
 const LOSSES: Record<string, (world: World, agent: AgentPeer) => void> = {
   disconnected(world, agent) {
@@ -154,6 +154,29 @@ test('a retry with the id of the lost task gets its statuses', () => {
   launched(world, framework, other, 't');
   other.update(framework.id, other.status('t', 'TASK_KILLED'));
   assert.equal(states().at(-1), 't TASK_KILLED');
+});
+
+test('a retry that is refused for its id neither kills the lost task nor cancels its kill', () => {
+  const retry = ({ world, framework }: ReturnType<typeof scene>, agent: AgentPeer) => {
+    world.advance(10_000);
+    const offer = framework.offers().findLast(({ agentId }) => agentId === agent.id)!;
+    framework.launch(offer, task('t', offer));
+  };
+
+  const returned = scene();
+  LOSSES.unreachable!(returned.world, returned.agent);
+  const again = returned.comeBack();
+  retry(returned, again);
+  again.update(returned.framework.id, again.status('t', 'TASK_FINISHED'));
+  assert.deepEqual(again.take('KILL_TASK'), []);
+  assert.deepEqual(returned.states(), ['t TASK_LOST', 't TASK_ERROR', 't TASK_FINISHED']);
+
+  const killed = scene();
+  LOSSES.unreachable!(killed.world, killed.agent);
+  killed.framework.send({ type: 'KILL', taskId: asTask('t') });
+  retry(killed, killed.world.agent());
+  assert.equal(killed.states().at(-1), 't TASK_ERROR');
+  assert.equal(killed.comeBack().takeOne('KILL_TASK').taskId, 't');
 });
 
 test('a lost task that returns before its retry is killed when the retry is launched', () => {

@@ -71,7 +71,10 @@ export function noteReconciled(state: MasterState, task: Task): void {
   if (!isEnding) task.framework.losses.reported.delete(task.id);
 }
 
-/** Call it when a framework launches tasks. They may have the ids of lost tasks. */
+/**
+ * Call it when a framework launches tasks. They may have the ids of lost tasks. The master refuses an id that is still
+ * in use, so the former task is then no duplicate, and its kill still counts.
+ */
 export function noteLaunch(
   state: MasterState,
   framework: Framework,
@@ -80,8 +83,13 @@ export function noteLaunch(
 ): void {
   const { losses } = framework;
   losses.accepts++;
-  if (losses.reported.size > 0) for (const { taskId } of tasks) losses.reported.delete(taskId);
-  if (losses.returned.size === 0) return;
+  if (losses.reported.size === 0 && losses.returned.size === 0) return;
+
+  for (const { taskId } of tasks) {
+    const former = framework.tasks.get(taskId) ?? framework.unreachableTasks.get(taskId);
+    if (former === undefined || losses.reported.get(taskId) !== KILLED) losses.reported.delete(taskId);
+    if (former !== undefined) losses.returned.delete(former);
+  }
 
   for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(state, task, effects);
   losses.returned.clear();
