@@ -318,10 +318,10 @@ test('a call lists the folder of a sent script, and then runs that script', { sk
 });
 
 test('a program that gets the folder of a sent script finds all its files, or the call fails', { skip }, async () => {
-  project.write({ 'use/whole/a.cjs': '// a', 'use/part/b.cjs': '// b', 'use/part/unsent.txt': '' });
+  project.write({ 'use/whole/a.cjs': '// a', 'use/part/s.js': '// s', 'use/part/unsent.txt': '' });
   const file = writeWork(
     'pass-folder',
-    `const scripts = [new URL('./whole/a.cjs', import.meta.url), new URL('./part/b.cjs', import.meta.url)];
+    `const scripts = [new URL('./whole/a.cjs', import.meta.url), new URL('./part/s.js', import.meta.url)];
     const [at, way] = argument, folder = dirname(fileURLToPath(scripts[at]));
     const { execSync, spawnSync } = await import('node:child_process');
     if (way === 'argument') return String(spawnSync('ls', [folder]).stdout);

@@ -160,7 +160,7 @@ export class ProjectFiles {
   /** Call it before another program starts. */
   checkProgram(): void {
     const path = [...this.claimed].find((one) => !SETTINGS.test(basename(one)));
-    if (path !== undefined) this.refuse(path, 'which was not sent: it has found that path, and then started a program');
+    if (path !== undefined) this.refuse(path, 'which was not sent, and which a program that it has started would miss');
   }
 
   /** Call it before a file is written. An absolute path is the same for the caller and the agent. */

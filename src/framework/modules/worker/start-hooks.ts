@@ -80,7 +80,9 @@ class Starts {
 
   /** A program that names a sent script may work in its folder, even if that lacks other files. */
   private namesScript(words: Words): boolean {
-    return this.demand.index.ownFiles.some((file) => words.some((word) => word.includes(basename(file, '.js'))));
+    const stems = this.demand.index.ownFiles.map((file) => escaped(basename(file, '.js')));
+    const name = new RegExp(String.raw`(?:${PATH_START}|/)(?:${stems.join('|')})(?:\.js)?(?![^${PATH_ENDS}])`);
+    return words.some((word) => name.test(word));
   }
 
   private needsCopyOf(folder: string, words: Words): boolean {
