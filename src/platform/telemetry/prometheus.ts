@@ -75,10 +75,11 @@ export async function* prometheusPieces(groups: MetricGroups): AsyncGenerator<st
 
   let text = '';
   for (const name of [...metrics.keys()].sort()) {
-    // The classes of prom-client have no untyped metric, but a registry prints whatever `get` returns.
+    // The classes of prom-client have no untyped metric, but a registry prints whatever `get` returns. Its key
+    // is fixed, because it takes a name such as `valueOf` for a duplicate.
     const values = [...metrics.get(name)!.values()];
     const registry = new Registry();
-    registry.registerMetric({ name, get: () => ({ name, help: name, type: 'untyped', values }) } as never);
+    registry.registerMetric({ name: 'only', get: () => ({ name, help: name, type: 'untyped', values }) } as never);
     text += await registry.metrics();
     if (text.length >= CHUNK_LENGTH) {
       yield text;

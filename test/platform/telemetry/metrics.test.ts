@@ -59,6 +59,7 @@ master_tasks_running 3
 `,
   );
   assert.equal(await prometheusText({}), '');
+  assert.equal(await prometheusText({ valueOf: 1 }), '# TYPE valueOf untyped\nvalueOf 1\n');
   assert.equal(await prometheusText({ 'a/b': 1, 'a.b': 2 }), '# TYPE a_b untyped\na_b 1\n');
 });
 
