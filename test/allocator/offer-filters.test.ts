@@ -62,7 +62,7 @@ test('filters that end in their order need no restart of the store, until its en
   const live: number[] = [];
   while (!store.needsRestart(1)) {
     store.reserve(1);
-    live.unshift(store.add(7, 0, 0, live[0] ?? -1, -1, -1));
+    live.unshift(store.add(7, 0, 0, 0, live[0] ?? -1, -1, -1));
     if (live.length > 1500) store.end(live.pop()!);
     store.trim();
     if (live[0]! % 499 === 0) assert.deepEqual([...store.chain(Chain.CLIENT, live[0]!)], live);

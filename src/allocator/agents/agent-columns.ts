@@ -34,6 +34,8 @@ export class AgentColumns {
   readonly records: (AgentRecord | undefined)[] = [];
   /** For each agent, the row of its first offer in the last cycle that offered it. */
   firstOffer = new Int32Array(0);
+  /** For each agent, the first entry in its chain of filters, or -1. */
+  firstFilter = new Int32Array(0);
 
   constructor(public ledger: EngineLedger) {}
 
@@ -105,6 +107,7 @@ export class AgentColumns {
     this.ordinals = grown(Float64Array, this.ordinals, size);
     for (const column of [this.ids, this.hostnames, this.profiles, this.records]) column.length = size;
     this.firstOffer = grown(Int32Array, this.firstOffer, size);
+    this.firstFilter = grown(Int32Array, this.firstFilter, size).fill(-1, before);
   }
 
   /** Fills the columns for new agents. REQUIRES: `name` has registered their ids. */

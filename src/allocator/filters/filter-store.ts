@@ -1,20 +1,21 @@
 /**
- * Stores offer filters as entries of six integers, in the order of their addition. Each entry is in three linked lists
- * (chains): by client, by refusal and by deadline. So all filters of one of these can be dropped without a search.
+ * Stores offer filters as entries of seven integers, in the order of their addition. Each entry is in three linked lists
+ * (chains): by client, by agent and by deadline. So all filters of one of these can be dropped without a search.
  *
- * Chains are singly linked, so adding an entry changes no other entry. An ended filter stays in its chains, marked as
- * ended, until the store is full. The caller then copies the live entries to an empty store. Entries are kept in pages,
+ * Chains are singly linked, so adding an entry changes no other entry. An ended filter is only marked, and a walk
+ * unlinks it. When the store is full, the caller copies the live entries to an empty store. Entries are kept in pages,
  * so the store grows without copying.
  *
  * Most filters end in the order of their addition, and chains lead from newer entries to older ones. So the pages
  * before the oldest live entry can be reused at once, and the store rarely gets full.
  */
 
-/** An entry has six columns: its refusal, client and bucket, and the next entry in each of its three chains. */
-const COLUMNS = 6;
+/** An entry has seven columns: its refusal, client, agent and bucket, and the next entry in each of its three chains. */
+const COLUMNS = 7;
 const CLIENT = 1;
-const BUCKET = 2;
-const LINKS = 3;
+const AGENT = 2;
+const BUCKET = 3;
+const LINKS = 4;
 const ENDED = -1;
 const SMALLEST = 64;
 const PAGE_BITS = 10;
@@ -32,7 +33,7 @@ function startOf(entry: number): number {
 }
 
 /** The chains an entry is part of. */
-export const Chain = { CLIENT: 0, REFUSAL: 1, BUCKET: 2 } as const;
+export const Chain = { CLIENT: 0, AGENT: 1, BUCKET: 2 } as const;
 export type ChainName = (typeof Chain)[keyof typeof Chain];
 
 /** A reusable buffer for a group of ended filters. It is small enough to stay in the CPU cache. */
@@ -76,19 +77,20 @@ export class FilterStore {
   }
 
   /**
-   * Adds an entry at the head of its three chains, and returns its number. `ofClient`, `ofRefusal` and `ofBucket` are
+   * Adds an entry at the head of its three chains, and returns its number. `ofClient`, `ofAgent` and `ofBucket` are
    * the former heads. REQUIRES: `reserve` has made room.
    */
-  add(refusal: number, client: number, bucket: number, ofClient: number, ofRefusal: number, ofBucket: number): number {
+  add(refusal: number, client: number, agent: number, bucket: number, ofClient: number, ofAgent: number, ofBucket: number): number {
     const entry = this.nextEntry++;
     const at = startOf(entry);
     const cells = this.pageOf(entry);
     cells[at] = refusal;
     cells[at + CLIENT] = client;
+    cells[at + AGENT] = agent;
     cells[at + BUCKET] = bucket;
-    cells[at + LINKS] = ofClient;
-    cells[at + LINKS + 1] = ofRefusal;
-    cells[at + LINKS + 2] = ofBucket;
+    cells[at + LINKS + Chain.CLIENT] = ofClient;
+    cells[at + LINKS + Chain.AGENT] = ofAgent;
+    cells[at + LINKS + Chain.BUCKET] = ofBucket;
     this.live++;
     return entry;
   }
@@ -160,6 +162,10 @@ export class FilterStore {
     return this.pageOf(entry)[startOf(entry) + CLIENT]!;
   }
 
+  agentOf(entry: number): number {
+    return this.pageOf(entry)[startOf(entry) + AGENT]!;
+  }
+
   bucketOf(entry: number): number {
     return this.pageOf(entry)[startOf(entry) + BUCKET]!;
   }
@@ -170,7 +176,17 @@ export class FilterStore {
       if (this.isLive(entry)) yield entry;
   }
 
+  /** The live entries, oldest first. */
+  *entries(): Generator<number> {
+    for (let entry = this.oldestEntry; entry < this.nextEntry; entry++) if (this.isLive(entry)) yield entry;
+  }
+
+  /** The next live entry of a chain. The ended ones before it are unlinked, so that no later walk reads them. */
   next(entry: number, chain: ChainName): number {
-    return this.pageOf(entry)[startOf(entry) + LINKS + chain]!;
+    const link = LINKS + chain;
+    let next = entry;
+    do next = this.pageOf(next)[startOf(next) + link]!;
+    while (next >= this.firstEntry && !this.isLive(next));
+    return (this.pageOf(entry)[startOf(entry) + link] = next);
   }
 }

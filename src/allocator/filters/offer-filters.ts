@@ -10,8 +10,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Client } from '../model.js';
 import { Chain, type ChainName, EndedFilters, FilterStore } from './filter-store.js';
-import { RefusalChains } from './refusal-chains.js';
-import type { EngineLedger } from '../program/ledger.js';
+import type { AgentResources, EngineLedger } from '../program/ledger.js';
 import type { ClientColumns } from '../roles/client-columns.js';
 
 /** One filter, for a snapshot. */
@@ -23,6 +22,13 @@ export interface FilterRecord {
   generation: number;
 }
 
+/** The client and the agent of each of `count` returns. */
+interface ReturnColumns {
+  readonly count: number;
+  readonly clients: Int32Array;
+  readonly agents: Int32Array;
+}
+
 /** The generation that marks filters for optimistic offers. These filters never expire, and snapshots omit them. */
 const HELD = -1;
 
@@ -30,7 +36,6 @@ export class OfferFilters {
   private readonly store = new FilterStore();
   private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
-  private readonly refusals = new RefusalChains();
 
   constructor(
     private ledger: EngineLedger,
@@ -46,57 +51,49 @@ export class OfferFilters {
   add(client: Client, agent: AgentRef, resources: Resources, deadlineMs: number, generation: number): void {
     const refusal = this.ledger.addFilter(client.index, agent.index, resources);
     this.makeRoom(1);
-    this.refusals.countNew(refusal);
-    this.link(refusal, client.index, this.deadlines.bucketFor(deadlineMs, generation));
+    this.link(refusal, client.index, agent.index, this.deadlines.bucketFor(deadlineMs, generation));
   }
 
   /** The numbers of the clients with a filter that covers these resources of an agent. */
   clientsRefusing({ index }: AgentRef, resources: Resources, kind: 'declined' | 'any' = 'any'): Set<number> {
-    const { store, refusals } = this;
+    const { agents, store } = this;
+    const covering = this.ledger.refusalsOn(index, resources);
     const clients = new Set<number>();
-    for (const refusal of this.ledger.refusalsOn(index, resources)) {
-      for (const entry of store.chain(Chain.REFUSAL, refusals.first(refusal))) {
-        if (kind === 'any' || !this.isHeld(entry)) clients.add(store.clientOf(entry));
-      }
+    if (covering.size === 0) return clients;
+
+    for (const entry of store.chain(Chain.AGENT, agents.firstFilter[index]!)) {
+      const counts = covering.has(store.refusalOf(entry)) && (kind === 'any' || !this.isHeld(entry));
+      if (counts) clients.add(store.clientOf(entry));
     }
     return clients;
   }
 
   /**
-   * Records the filters that the engine has added for `count` clients. Their refusal numbers start at `refusals[from]`;
-   * -1 means that no filter was added.
+   * Records the filters that the engine has added for a batch of returns. Their refusal numbers start at
+   * `refusals[from]`; -1 means that no filter was added.
    */
-  record(
-    refusals: Float64Array,
-    from: number,
-    clients: Int32Array,
-    count: number,
-    deadlineMs: number,
-    generation: number,
-  ): void {
+  record(refusals: Float64Array, from: number, returns: ReturnColumns, deadlineMs: number, generation: number): void {
+    const { agents, clients, count } = returns;
     this.makeRoom(count);
-
-    // Counting is a separate, short loop so that the CPU can overlap its cache misses.
-    for (let at = 0; at < count; at++) {
-      const refusal = refusals[from + at]! | 0;
-      if (refusal >= 0) this.refusals.countNew(refusal);
-    }
 
     let bucket: Bucket | undefined;
     for (let at = 0; at < count; at++) {
       const refusal = refusals[from + at]! | 0;
-      if (refusal >= 0) this.link(refusal, clients[at]!, (bucket ??= this.deadlines.bucketFor(deadlineMs, generation)));
+      if (refusal < 0) continue;
+
+      bucket ??= this.deadlines.bucketFor(deadlineMs, generation);
+      this.link(refusal, clients[at]!, agents[at]!, bucket);
     }
   }
 
-  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room; `countNew` was called. */
-  private link(refusal: number, client: number, bucket: Bucket): void {
-    const { clients, store, refusals } = this;
-    const ofRefusal = refusals.first(refusal);
-    const entry = store.add(refusal, client, bucket.id, clients.firstFilter[client]!, ofRefusal, bucket.first);
+  /** Adds a filter to the store and to its three chains. REQUIRES: the store has room. */
+  private link(refusal: number, client: number, agent: number, bucket: Bucket): void {
+    const { agents, clients, store } = this;
+    const ofClient = clients.firstFilter[client]!;
+    const entry = store.add(refusal, client, agent, bucket.id, ofClient, agents.firstFilter[agent]!, bucket.first);
     clients.firstFilter[client] = entry;
     clients.filters[client]!++;
-    refusals.setFirst(refusal, entry);
+    agents.firstFilter[agent] = entry;
     bucket.first = entry;
     bucket.live++;
   }
@@ -111,20 +108,17 @@ export class OfferFilters {
 
   /** Empties the store, and adds its live filters again, each to the refusal that `renumber` gives it. */
   private relink(renumber: (refusal: number, client: number) => number): void {
-    const { clients, deadlines, store, refusals } = this;
+    const { agents, clients, deadlines, store } = this;
     clients.firstFilter.fill(-1);
     clients.filters.fill(0);
-    refusals.clear();
+    agents.firstFilter.fill(-1);
     deadlines.unlink();
 
     const old = store.restart();
-    for (let entry = old.oldestEntry; entry < old.nextEntry; entry++) {
-      if (!old.isLive(entry)) continue;
-
+    for (const entry of old.entries()) {
       const client = old.clientOf(entry);
       const refusal = renumber(old.refusalOf(entry), client);
-      refusals.countNew(refusal);
-      this.link(refusal, client, deadlines.bucket(old.bucketOf(entry)));
+      this.link(refusal, client, old.agentOf(entry), deadlines.bucket(old.bucketOf(entry)));
     }
   }
 
@@ -135,7 +129,6 @@ export class OfferFilters {
     const client = store.clientOf(entry);
     store.end(entry);
     if (--deadlines.bucket(store.bucketOf(entry)).live === 0) deadlines.noteEmptied();
-    this.refusals.countEnded(refusal);
     this.release(refusal, client);
   }
 
@@ -159,8 +152,6 @@ export class OfferFilters {
   }
 
   private releaseAll({ count, refusals, clients }: EndedFilters): void {
-    // Counting is a separate loop, as in `record`.
-    for (let at = 0; at < count; at++) this.refusals.countEnded(refusals[at]!);
     for (let at = 0; at < count; at++) this.release(refusals[at]!, clients[at]!);
   }
 
@@ -199,32 +190,32 @@ export class OfferFilters {
   }
 
   dropAgent({ index }: AgentRef): void {
-    const { refusals } = this;
-    for (const refusal of this.ledger.refusalsOn(index)) this.endAll(Chain.REFUSAL, refusals.first(refusal));
+    this.endAll(Chain.AGENT, this.agents.firstFilter[index]!);
   }
 
   /** Ends the filters of a generation on an agent: those of one client, or of all. */
   dropGeneration({ index }: AgentRef, generation: number, client?: Client): void {
-    const { store, refusals, deadlines } = this;
-    for (const refusal of this.ledger.refusalsOn(index)) {
-      for (const entry of store.chain(Chain.REFUSAL, refusals.first(refusal))) {
-        const isOwn = client === undefined || store.clientOf(entry) === client.index;
-        if (isOwn && deadlines.bucket(store.bucketOf(entry)).generation === generation) this.end(entry);
-      }
+    const { agents, store } = this;
+    for (const entry of store.chain(Chain.AGENT, agents.firstFilter[index]!)) {
+      const isOwn = client === undefined || store.clientOf(entry) === client.index;
+      if (isOwn && this.bucketOf(entry).generation === generation) this.end(entry);
     }
   }
 
-  /** The resources of all refusals. */
-  *values(): Generator<Resources> {
-    for (const refusal of this.refusals.live()) yield this.ledger.refusal(refusal).resources;
+  /** The agent and the resources of each refusal, by its number. */
+  refusals(): Map<number, AgentResources> {
+    const refusals = new Map<number, AgentResources>();
+    for (const entry of this.store.entries()) {
+      const refusal = this.store.refusalOf(entry);
+      if (!refusals.has(refusal)) refusals.set(refusal, this.ledger.refusal(refusal));
+    }
+    return refusals;
   }
 
   *records(): Generator<FilterRecord> {
-    for (const refusal of this.refusals.live()) {
-      const content = this.ledger.refusal(refusal);
-      for (const entry of this.store.chain(Chain.REFUSAL, this.refusals.first(refusal))) {
-        if (!this.isHeld(entry)) yield this.recordOf(entry, content);
-      }
+    const refusals = this.refusals();
+    for (const entry of this.store.entries()) {
+      if (!this.isHeld(entry)) yield this.recordOf(entry, refusals.get(this.store.refusalOf(entry))!);
     }
   }
 
@@ -243,7 +234,7 @@ export class OfferFilters {
 
   /** Adds every filter to the ledger of another engine. REQUIRES: the former engine is still open. */
   moveTo(ledger: EngineLedger): void {
-    const contents = new Map([...this.refusals.live()].map((refusal) => [refusal, this.ledger.refusal(refusal)]));
+    const contents = this.refusals();
     this.ledger = ledger;
     this.relink((refusal, client) => {
       const { agent, resources } = contents.get(refusal)!;
@@ -261,7 +252,7 @@ export class OfferFilters {
     return this.deadlines.bucket(this.store.bucketOf(entry));
   }
 
-  private recordOf(entry: number, { agent, resources }: { agent: number; resources: Resources }): FilterRecord {
+  private recordOf(entry: number, { agent, resources }: AgentResources): FilterRecord {
     const { deadlineMs, generation } = this.bucketOf(entry);
     return { client: this.store.clientOf(entry), agent: this.agents.at(agent), resources, deadlineMs, generation };
   }

@@ -50,8 +50,8 @@ export class Returns {
   readonly returnedRows = new ReturnedRows();
   /** The number of staged returns. */
   count = 0;
-  private clients = new Int32Array(64);
-  private agents = new Int32Array(64);
+  clients = new Int32Array(64);
+  agents = new Int32Array(64);
   private positions = new Int32Array(64);
   private valueCount = 0;
   private lastValue: Resources | null = null;
@@ -211,13 +211,11 @@ export class Returns {
 
   /** Releases all returns and returns null. If one is invalid, releases none and returns the reason. */
   finish(): Rejection | null {
-    const { clients, count, state } = this;
+    const { count, state } = this;
     const output = state.program.release(false);
     if (output[0] !== ReleaseVerdict.VALID) return this.rejectionIn(output);
 
-    if (this.deadlineMs > 0) {
-      state.filters.record(output, VERDICT_LENGTH, clients, count, this.deadlineMs, state.generation);
-    }
+    if (this.deadlineMs > 0) state.filters.record(output, VERDICT_LENGTH, this, this.deadlineMs, state.generation);
     for (let number = 0; number < count && !this.isDeferred; number++) state.ledger.noteChange(this.agents[number]!);
     state.scheduler.touchAgents(this.agents, 0, count);
 

@@ -21,7 +21,7 @@ export interface AgentHoldings {
   readonly holdings: readonly Resources[];
 }
 
-interface AgentResources {
+export interface AgentResources {
   readonly agent: number;
   readonly resources: Resources;
 }
@@ -155,14 +155,14 @@ export class EngineLedger {
     return this.program.addFilter(client, agent, this.pack(resources))[0]!;
   }
 
-  /** The refusals on an agent that contain these resources; by default all. */
-  refusalsOn(agent: number, resources = Resources.EMPTY): number[] {
+  /** The refusals on an agent that contain these resources. */
+  refusalsOn(agent: number, resources: Resources): Set<number> {
+    const refusals = new Set<number>();
     const value = this.codec.pack(resources);
-    if (value === null) return [];
+    if (value === null) return refusals;
 
     const output = this.program.findRefusals(agent, value);
-    const refusals: number[] = [];
-    for (let at = 0; output[at]! >= 0; at++) refusals.push(output[at]!);
+    for (let at = 0; output[at]! >= 0; at++) refusals.add(output[at]!);
     return refusals;
   }
 

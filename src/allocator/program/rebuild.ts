@@ -67,7 +67,7 @@ function kindsInUse(state: AllocatorState): Set<string> {
     agent.holdings.forEach(addResources);
     for (const used of agent.unclaimed) addResources(used.resources);
   }
-  for (const resources of state.filters.values()) addResources(resources);
+  for (const { resources } of state.filters.refusals().values()) addResources(resources);
   for (const resources of state.scheduler.withheld.values()) addResources(resources);
   return names;
 }

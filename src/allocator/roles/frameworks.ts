@@ -112,11 +112,12 @@ export function addFramework(state: AllocatorState, options: FrameworkOptions): 
   ensureKinds(state, 'used', kindNamesOf(used, checked));
   const framework: FrameworkRecord = {
     id: options.id,
-    ...checked,
     active: options.active ?? true,
     clients: new Map(),
     usualClient: -1,
     inverseFilters: new Map(),
+    // The spread comes last, because V8 stores the fields after it apart from the object, which costs a cache miss.
+    ...checked,
   };
   state.frameworks.set(framework.id, framework);
   for (const role of framework.roles) {
