@@ -43,7 +43,7 @@ interface FollowUp {
 const VERDICT_LENGTH = 2;
 
 /** Returns that cannot fail are released in parts of this size, whose memory stays in the cache. */
-const PART_SIZE = 64;
+const PART_SIZE = 256;
 
 export class Returns {
   readonly openRows: OpenRows;

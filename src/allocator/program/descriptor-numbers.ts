@@ -29,6 +29,8 @@ const UNIT_VALUES = 2 ** 16 + 1;
 
 export class DescriptorNumbers {
   readonly list: NumberedDescriptor[] = [];
+  /** The last entry for each position. Values mostly have the same descriptors, and this is faster than a map. */
+  private readonly byPosition: (NumberedDescriptor | null)[] = [];
   private readonly byObject = new WeakMap<Descriptor, NumberedDescriptor>();
   private readonly byDetails = new Map<string, NumberedDescriptor>();
   private readonly identities = new Map<string, number>();
@@ -38,10 +40,19 @@ export class DescriptorNumbers {
     private readonly names: NameNumbers,
   ) {}
 
-  /** The entry of a lot, which is sent to the engine if it is new; null if the lot's name has no number. */
-  of(lot: Lot): NumberedDescriptor | null {
+  /**
+   * The entry of the lot at a position of its value; null if the lot's name has no number. A new entry is sent to the
+   * engine.
+   */
+  of(lot: Lot, position: number): NumberedDescriptor | null {
     const { descriptor } = lot;
     const sizeMilli = descriptor.divisible ? 0 : lot.amountMilli;
+    const last = this.byPosition[position];
+    if (last?.descriptor === descriptor && last.sizeMilli === sizeMilli) return last;
+    return (this.byPosition[position] = this.find(descriptor, sizeMilli));
+  }
+
+  private find(descriptor: Descriptor, sizeMilli: number): NumberedDescriptor | null {
     const known = this.byObject.get(descriptor);
     if (known?.sizeMilli === sizeMilli) return known;
 

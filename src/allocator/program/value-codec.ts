@@ -37,15 +37,16 @@ export class ValueCodec {
   pack(resources: Resources, port = NO_PORT): Float64Array | null {
     if (port !== NO_PORT && !sortsBeforePorts(resources)) return this.pack(withPort(resources, port));
 
+    const { lots } = resources;
     let end = 1;
-    for (const lot of resources.lots) {
-      const entry = this.descriptors.of(lot);
+    for (let i = 0; i < lots.length; i++) {
+      const entry = this.descriptors.of(lots[i]!, i);
       if (entry === null) return null;
-      end = this.packLot(entry.number, lot, end);
+      end = this.packLot(entry.number, lots[i]!, end);
     }
 
     if (port !== NO_PORT) {
-      const entry = this.descriptors.of(ANY_PORT);
+      const entry = this.descriptors.of(ANY_PORT, lots.length);
       if (entry === null) return null;
       end = this.packLot(entry.number, ANY_PORT, end);
       this.packed[end - 2] = this.packed[end - 1] = port;

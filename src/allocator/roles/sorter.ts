@@ -168,7 +168,7 @@ abstract class Sorter {
     for (const lot of resources.lots) {
       if (!lot.descriptor.shared) continue;
       const agent = this.agentNumber(agentId);
-      const { identity } = this.encoding.codec.descriptors.of(lot)!;
+      const { identity } = this.encoding.codec.descriptors.of(lot, 0)!;
       const shared = { descriptor: identity, kind: this.kind(lot.descriptor.name), amount: lot.amountMilli };
       this.program.holdSharedNode(leaf.id, agent, shared, sign * lot.copies);
     }
