@@ -213,15 +213,14 @@ class AgentTable {
   /** Undoes a dry run; `before` is the headroom before it. */
   void endDryRun(const std::vector<double>& before);
 
-  /**
-   * Writes two vectors by kind: the agent's scalars without its shared lots, and the part of them that counts for
-   * quota.
+  /** Works like `ValueStore::sum`. For the agent's own value it copies the amounts, since the lots may miss the cache.
    */
-  void sum(int agent, std::vector<double>& scalars, std::vector<double>& governed) const {
-    if (agents[agent].hasScalarLots) return static_cast<void>(values_.sum(agents[agent].value, 1, scalars, governed));
+  int sum(int agent, Value value, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
+    if (value != agents[agent].value || agents[agent].hasScalarLots) return values_.sum(value, sign, scalars, governed);
 
-    copyAmounts(scalars.data(), plain(agent), kinds);
-    copyAmounts(governed.data(), plain(agent), kinds);
+    copyAmounts(scalars.data(), plain(agent), kinds, sign);
+    copyAmounts(governed.data(), plain(agent), kinds, sign);
+    return agents[agent].lotFlags;
   }
 
   /** The agent's amount of a kind, without the lots that have one of these flags. */

@@ -228,7 +228,6 @@ void Cycle::prefetchLater() const {
 
   const int second = order_.ahead(3 * PREFETCH_STEP);
   tables_.agents.prefetchValue(second);
-  tables_.holdings.prefetchEntries(second);
   refusals.prefetchEntries(second);
 
   refusals.prefetchNewest(order_.ahead(2 * PREFETCH_STEP));

@@ -30,7 +30,7 @@ void Ledger::removeAgent(int agent) {
   for (int place = holdings_.count(agent) - 1; place >= 0; place--) {
     const int client = holdings_.client(agent, place);
     if (client != UNCLAIMED) count(client, agent, holdings_.value(agent, place), -1, 0);
-    removeHolding(agent, place);
+    holdings_.remove(agent, place);
   }
 
   withhold(agent, EMPTY);
@@ -43,13 +43,13 @@ void Ledger::setTotal(int agent, Value total) {
 }
 
 void Ledger::addUnclaimed(int agent, Value value) {
-  if (value != EMPTY) holdings_.append(agent, UNCLAIMED, values_.keep(value).detach());
+  if (value != EMPTY) holdings_.add(agent, UNCLAIMED, value);
   recount(agent);
 }
 
 void Ledger::dropUnclaimed(int agent) {
   for (int place = holdings_.find(agent, UNCLAIMED); place >= 0; place = holdings_.find(agent, UNCLAIMED)) {
-    removeHolding(agent, place);
+    holdings_.remove(agent, place);
   }
   recount(agent);
 }
@@ -70,7 +70,9 @@ ValueRef Ledger::free(int agent) {
 }
 
 void Ledger::grant(int client, int agent, Value granted) {
-  addToHolding(client, agent, granted);
+  holdings_.add(agent, client, granted);
+  // A further grant on the agent would enter this one in the list.
+  holdings_.prefetchEntries(agent);
 
   const int flags = count(client, agent, granted, 1, 1);
   const ValueRef taken = (flags & LotFlag::SHARED) == 0 ? values_.keep(granted) : values_.nonShared(granted);
@@ -78,18 +80,15 @@ void Ledger::grant(int client, int agent, Value granted) {
 }
 
 void Ledger::grantAll(int client, int agent) {
-  addToHolding(client, agent, agents_.available(agent));
-
-  // The agent table has the sums at hand, while reading the value would miss the cache.
-  agents_.sum(agent, amounts_, governed_);
-  countAmounts(client, 1);
+  holdings_.add(agent, client, agents_.available(agent));
+  count(client, agent, agents_.available(agent), 1, 1);
   agents_.takeAll(agent);
 }
 
 void Ledger::hold(int client, int agent, Value value, double grants) {
   if (value == EMPTY) return;
 
-  addToHolding(client, agent, value);
+  holdings_.add(agent, client, value);
   count(client, agent, value, 1, grants);
 
   ValueRef rest = without(agent, free(agent).get(), value);
@@ -107,7 +106,7 @@ bool Ledger::releaseHolding(int client, int agent) {
   if (place < 0) return false;
 
   const ValueRef held = values_.keep(holdings_.value(agent, place));
-  removeHolding(agent, place);
+  holdings_.remove(agent, place);
   freeSubtracted(client, agent, held.get());
   recountReleased();
   return true;
@@ -118,37 +117,37 @@ bool Ledger::releaseHolding(int client, int agent) {
  * would otherwise cause several cache misses.
  */
 void Ledger::prefetchFor(std::span<const Return> returns, size_t at, bool isToSubtract, bool isToFree) const {
+  const auto isListed = [&](const Return& one) {
+    return !one.wasPending && holdings_.pending(one.agent, one.client) != one.unused;
+  };
+  // If an offer of the whole agent returns unused, the agent's amounts do not change.
+  const auto changesAgent = [&](const Return& one) {
+    return isToFree && (!agents_.agents[one.agent].taken || agents_.agents[one.agent].value != one.unused);
+  };
+
   const auto prefetchLists = [&](const Return& one) {
     holdings_.prefetchList(one.agent);
+    values_.prefetchHead(one.unused);
     if (!isToFree) return;
 
     agents_.prefetchAgent(one.agent);
-    values_.prefetchValue(one.unused);
     roles_.prefetchClient(one.client);
   };
   const auto prefetchEntries = [&](const Return& one) {
-    holdings_.prefetchEntries(one.agent);
-    if (!isToFree) return;
+    if (isListed(one)) holdings_.prefetchEntries(one.agent);
+    if (isToFree) forest_.prefetchNode(roles_.clients[one.client].node);
+    if (!changesAgent(one)) return;
 
-    values_.prefetchValue(agents_.agents[one.agent].value);
+    agents_.prefetchValue(one.agent);
+    agents_.prefetchColumns(one.agent);
     values_.prefetchHead(one.heldBefore);
-    forest_.prefetchNode(roles_.clients[one.client].node);
   };
   const auto prefetchValues = [&](const Return& one) {
-    if (isToFree) {
-      // If an offer of the whole agent returns unused, the agent's amounts do not change and need no prefetching.
-      const Agent& agent = agents_.agents[one.agent];
-      if (agent.taken && agent.value == one.unused) return;
+    if (isToSubtract && isListed(one)) holdings_.prefetchValue(one.agent, one.client);
+    if (!changesAgent(one)) return;
 
-      agents_.prefetchColumns(one.agent);
-      values_.prefetchLots(agent.taken ? one.unused : agent.value);
-    }
-
-    const int place = isToSubtract ? holdings_.find(one.agent, one.client) : -1;
-    if (place < 0 || holdings_.value(one.agent, place) == one.unused) return;
-
-    values_.prefetchValue(holdings_.value(one.agent, place));
-    values_.prefetchValue(one.unused);
+    values_.prefetchLots(one.unused);
+    values_.prefetchLots(agents_.available(one.agent));
   };
   prefetchInTurns(returns, at, prefetchLists, prefetchEntries, prefetchValues);
 }
@@ -167,6 +166,13 @@ METE_NOINLINE METE_FLATTEN size_t Ledger::subtractAll(std::span<Return> returns)
  * does not hold the returned resources.
  */
 bool Ledger::subtract(Return& one) {
+  const Value pending = holdings_.pending(one.agent, one.client);
+  one.wasPending = pending != EMPTY && one.unused == one.offered && values_.isSame(pending, one.unused);
+  if (one.wasPending) {
+    one.heldBefore = one.unused = holdings_.takePending(one.agent);
+    return true;
+  }
+
   const int place = holdings_.find(one.agent, one.client);
   if (place < 0) return false;
 
@@ -185,16 +191,24 @@ bool Ledger::subtract(Return& one) {
 /** Undoes `subtract`, starting with the last return. */
 METE_NOINLINE void Ledger::restore(std::span<Return> subtracted) {
   for (auto one = subtracted.rbegin(); one != subtracted.rend(); ++one) {
+    if (one->wasPending) {
+      holdings_.add(one->agent, one->client, one->heldBefore);
+      values_.drop(one->heldBefore);
+      continue;
+    }
+
     Value& held = holdings_.value(one->agent, holdings_.find(one->agent, one->client));
     values_.drop(std::exchange(held, one->heldBefore));
   }
 }
 
-/** Frees resources that were subtracted from a client's holding, and removes the holding if it is empty. */
-void Ledger::freeSubtracted(int client, int agent, Value released) {
+void Ledger::removeIfEmpty(int client, int agent) {
   const int place = holdings_.find(agent, client);
   if (place >= 0 && holdings_.value(agent, place) == EMPTY) holdings_.remove(agent, place);
+}
 
+/** Frees resources that were subtracted from a client's holding. */
+void Ledger::freeSubtracted(int client, int agent, Value released) {
   const int flags = count(client, agent, released, -1, 0);
   if (overcommitted.has(agent)) return uncounted_.push_back(agent);
 
@@ -227,18 +241,14 @@ METE_NOINLINE void Ledger::recount(int agent) {
  * union of the flags of the value's lots.
  */
 int Ledger::count(int client, int agent, Value value, double sign, double grants) {
-  const int flags = values_.sum(value, sign, amounts_, governed_);
-  countAmounts(client, grants);
-  if ((flags & LotFlag::SHARED) != 0) countShared(client, agent, value, sign);
-  return flags;
-}
-
-/** Adds the scratch vectors to the client's allocation in both sorters, and to the quota of its role. */
-void Ledger::countAmounts(int client, double grants) {
+  const int flags = agents_.sum(agent, value, sign, amounts_, governed_);
   const Client& c = roles_.clients[client];
   forest_.allocate(c.node, amounts_.data(), grants);
   forest_.allocate(roles_.roles[c.role].roleNode, amounts_.data(), grants);
   roles_.consume(c.role, governed_.data());
+
+  if ((flags & LotFlag::SHARED) != 0) countShared(client, agent, value, sign);
+  return flags;
 }
 
 /**
@@ -255,19 +265,6 @@ METE_NOINLINE void Ledger::countShared(int client, int agent, Value value, doubl
     holds_.change(c.node, agent, identity, kind, unit, copies);
     holds_.change(roles_.roles[c.role].roleNode, agent, identity, kind, unit, copies);
   }
-}
-
-void Ledger::addToHolding(int client, int agent, Value value) {
-  const int place = holdings_.find(agent, client);
-  if (place < 0) return holdings_.append(agent, client, values_.keep(value).detach());
-
-  Value& held = holdings_.value(agent, place);
-  values_.assign(held, values_.plus(held, value));
-}
-
-void Ledger::removeHolding(int agent, int place) {
-  values_.drop(holdings_.value(agent, place));
-  holdings_.remove(agent, place);
 }
 
 /**

@@ -41,6 +41,8 @@ struct Return {
   Value heldBefore;
   /** Whether the client declines the unused part. The ledger ignores this. */
   bool isDeclined;
+  /** Scratch space of the ledger: whether `heldBefore` was the client's pending grant. */
+  bool wasPending = false;
 };
 
 class Ledger {
@@ -98,6 +100,7 @@ class Ledger {
       if (held > CACHED_RETURNS) prefetchFor(returns, at, false, true);
 
       const Return& one = returns[at];
+      if (!one.wasPending) removeIfEmpty(one.client, one.agent);
       if (one.unused != EMPTY) freeSubtracted(one.client, one.agent, one.unused);
       onFreed(at);
       values_.drop(one.heldBefore);
@@ -123,14 +126,12 @@ class Ledger {
   size_t subtractAll(std::span<Return> returns);
   bool subtract(Return& one);
   void restore(std::span<Return> subtracted);
+  void removeIfEmpty(int client, int agent);
   void freeSubtracted(int client, int agent, Value released);
   void recountReleased();
   void recount(int agent);
   int count(int client, int agent, Value value, double sign, double grants);
-  void countAmounts(int client, double grants);
   void countShared(int client, int agent, Value value, double sign);
-  void addToHolding(int client, int agent, Value value);
-  void removeHolding(int agent, int place);
   ValueRef without(int agent, Value free, Value held);
   void setFree(int agent, ValueRef free);
   Withheld* withheldOn(int agent);
@@ -145,7 +146,7 @@ class Ledger {
   std::unordered_map<int, Withheld> withheld_;
   /** The overcommitted agents on which resources were released. Empty between calls. */
   std::vector<int32_t> uncounted_;
-  /** Scratch vectors for `countAmounts`: the scalars of a value, and the part of them that counts for quota. */
+  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
   std::vector<double> amounts_;
   std::vector<double> governed_;
 };

@@ -146,7 +146,7 @@ void readFree(Operands& p) {
 }
 
 void readHolding(Operands& p) {
-  const HoldingTable& holdings = p.tables.holdings;
+  HoldingTable& holdings = p.tables.holdings;
   const int client = p.client();
   const int agent = p.agent();
   const int place = holdings.find(agent, client);
@@ -155,7 +155,7 @@ void readHolding(Operands& p) {
 }
 
 void readHoldings(Operands& p) {
-  const HoldingTable& holdings = p.tables.holdings;
+  HoldingTable& holdings = p.tables.holdings;
   Output& output = p.tables.output;
   const int agent = p.agent();
   output.clear();
@@ -168,7 +168,7 @@ void readHoldings(Operands& p) {
 }
 
 void readClient(Operands& p) {
-  const HoldingTable& holdings = p.tables.holdings;
+  HoldingTable& holdings = p.tables.holdings;
   Output& output = p.tables.output;
   const int client = p.client();
   output.clear();

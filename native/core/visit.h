@@ -67,6 +67,7 @@ struct EngineTables {
         ready(forest, roles, demands),
         refusals(values),
         holds(forest),
+        holdings(values),
         ledger(values, agents, holdings, roles, forest, holds),
         headroom(roles, agents),
         output(values),

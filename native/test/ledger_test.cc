@@ -16,8 +16,10 @@
 namespace mete {
 namespace {
 
-TEST(HoldingTable, KeepsListsInOrderWhileTheyGrowAndShrink) {
-  HoldingTable holdings;
+using HoldingsTest = SampleValues;
+
+TEST_F(HoldingsTest, KeepsListsInOrderWhileTheyGrowAndShrink) {
+  HoldingTable& holdings = tables.holdings;
   holdings.reserve(3);
   std::vector<std::pair<int, Value>> lists[3];
   std::vector<int> agentCounts(40);
@@ -28,8 +30,9 @@ TEST(HoldingTable, KeepsListsInOrderWhileTheyGrowAndShrink) {
     const int place = holdings.find(agent, client);
     agentCounts[client] += place < 0 ? 1 : -1;
     if (place < 0) {
-      holdings.append(agent, client, static_cast<Value>(step));
-      list.emplace_back(client, static_cast<Value>(step));
+      const ValueRef value = makeRef({CPUS, 1.0 + step});
+      holdings.add(agent, client, value.get());
+      list.emplace_back(client, value.get());
     } else {
       ASSERT_EQ(list[place].first, client);
       holdings.remove(agent, place);
@@ -43,6 +46,21 @@ TEST(HoldingTable, KeepsListsInOrderWhileTheyGrowAndShrink) {
     }
   }
   EXPECT_EQ(holdings.agentCount(100000), 0);
+}
+
+TEST_F(HoldingsTest, EachReadingSeesAPendingGrant) {
+  HoldingTable& holdings = tables.holdings;
+  holdings.reserve(3);
+  for (int agent = 0; agent < 3; agent++) holdings.add(agent, 7, makeRef({CPUS, 1}).get());
+  EXPECT_EQ(holdings.pending(0, 6), EMPTY);
+  EXPECT_EQ(lotsOf(holdings.pending(0, 7)), (Numbers{CPUS, 1}));
+
+  EXPECT_EQ(holdings.count(0), 1);
+  EXPECT_EQ(holdings.find(1, 7), 0);
+  holdings.add(1, 7, makeRef({CPUS, 2}).get());
+  EXPECT_EQ(holdings.agentCount(7), 3);
+  EXPECT_EQ(lotsOf(holdings.value(1, 0)), (Numbers{CPUS, 3}));
+  EXPECT_EQ(holdings.pending(1, 7), EMPTY);
 }
 
 /** Clients 0 and 1 in one role, and agent 0 with `TOTAL`. */
@@ -214,6 +232,13 @@ TEST_F(ReturnsTest, TheUnusedPartIsReleasedAndFiltered) {
   EXPECT_EQ(freeLots(), (Numbers{CPUS, 5, PORTS, -2, 2, 8}));
   EXPECT_EQ(lotsOf(tables.refusals.value(0, 0)), freeLots());
   tables.refusals.endFilter(0, 0);
+}
+
+TEST_F(ReturnsTest, APendingGrantStaysHeldIfALaterReturnFails) {
+  ASSERT_NE(tables.holdings.pending(0, 0), EMPTY);
+  for (int i = 0; i < 2; i++) stageReturn(0, TOTAL, true);
+  EXPECT_EQ(finish(), (Numbers{ReleaseVerdict::NOT_HELD, 1}));
+  expectNoChange();
 }
 
 TEST_F(ReturnsTest, SeveralReturnsEmptyAHolding) {

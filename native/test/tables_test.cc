@@ -123,7 +123,7 @@ TEST_F(AgentTableTest, WhatWasTakenAsAWholeCanComeBack) {
   agents.setAvailable(0, std::move(whole));
   EXPECT_EQ(agents.headroom, (Numbers{15, 20}));
   Numbers all(2), governed(2);
-  agents.sum(0, all, governed);
+  agents.sum(0, agents.available(0), 1, all, governed);
   EXPECT_EQ(all, (Numbers{15, 27}));
   EXPECT_EQ(governed, (Numbers{15, 20}));
 

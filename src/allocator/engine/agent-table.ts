@@ -354,14 +354,14 @@ export class AgentTable {
     this.headroom.set(headroom);
   }
 
-  /**
-   * Writes two vectors by kind: the agent's scalars without its shared lots, and the part of them that counts for
-   * quota.
-   */
-  sum(agent: number, all: Float64Array, governed: Float64Array): void {
-    if (this.hasScalarLots[agent] === 1) return void this.values.sum(this.value[agent]!, 1, all, governed);
+  /** Works like `ValueStore.sum`. For the agent's own value it copies the amounts, since the lots may miss the cache. */
+  sum(agent: number, value: number, sign: number, all: Float64Array, governed: Float64Array): number {
+    const { kinds, plain } = this;
+    if (value !== this.value[agent] || this.hasScalarLots[agent] === 1)
+      return this.values.sum(value, sign, all, governed);
 
-    for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) all[k] = governed[k] = this.plain[i]!;
+    for (let k = 0; k < kinds; k++) all[k] = governed[k] = sign * plain[agent * kinds + k]!;
+    return this.lotFlags[agent]!;
   }
 
   /** The agent's amount of a kind, without the lots that have one of these flags. */

@@ -41,7 +41,7 @@ export class Ledger {
   private readonly withheld = new Map<number, Withheld>();
   /** The overcommitted agents on which resources were released. Empty between calls. */
   private readonly uncounted: number[] = [];
-  /** Scratch vectors for `countAmounts`: the scalars of a value, and the part of them that counts for quota. */
+  /** Scratch vectors for `count`: the scalars of a value, and the part of them that counts for quota. */
   private readonly amounts: Float64Array;
   private readonly governed: Float64Array;
 
@@ -63,7 +63,7 @@ export class Ledger {
     for (let place = holdings.count(agent) - 1; place >= 0; place--) {
       const client = holdings.client(agent, place);
       if (client !== UNCLAIMED) this.count(client, agent, holdings.value(agent, place), -1, 0);
-      this.removeHolding(agent, place);
+      holdings.remove(agent, place);
     }
 
     this.withhold(agent, EMPTY);
@@ -80,8 +80,7 @@ export class Ledger {
 
   /** Adds a holding of a framework that is not a client yet. */
   addUnclaimed(agent: number, value: number): void {
-    const { holdings, values } = this.tables;
-    if (value !== EMPTY) holdings.append(agent, UNCLAIMED, values.keep(value));
+    if (value !== EMPTY) this.tables.holdings.add(agent, UNCLAIMED, value);
     this.recount(agent);
   }
 
@@ -89,7 +88,7 @@ export class Ledger {
   dropUnclaimed(agent: number): void {
     const { holdings } = this.tables;
     for (let place = holdings.find(agent, UNCLAIMED); place >= 0; place = holdings.find(agent, UNCLAIMED)) {
-      this.removeHolding(agent, place);
+      holdings.remove(agent, place);
     }
     this.recount(agent);
   }
@@ -115,8 +114,8 @@ export class Ledger {
 
   /** Moves the resources of a grant from the agent to the client. REQUIRES: the agent offers the value. */
   grant(client: number, agent: number, granted: number): void {
-    const { agents, values } = this.tables;
-    this.addToHolding(client, agent, granted);
+    const { agents, holdings, values } = this.tables;
+    holdings.add(agent, client, granted);
 
     const flags = this.count(client, agent, granted, 1, 1);
     const taken = (flags & LotFlag.SHARED) === 0 ? values.keep(granted) : values.nonShared(granted);
@@ -126,12 +125,9 @@ export class Ledger {
 
   /** Like `grant`, for all resources that the agent offers. REQUIRES: the agent offers no shared lots. */
   grantAll(client: number, agent: number): void {
-    const { agents } = this.tables;
-    this.addToHolding(client, agent, agents.available(agent));
-
-    // The agent table has the sums at hand, while reading the value would miss the cache.
-    agents.sum(agent, this.amounts, this.governed);
-    this.countAmounts(client, 1);
+    const { agents, holdings } = this.tables;
+    holdings.add(agent, client, agents.available(agent));
+    this.count(client, agent, agents.available(agent), 1, 1);
     agents.takeAll(agent);
   }
 
@@ -139,7 +135,7 @@ export class Ledger {
   hold(client: number, agent: number, value: number, grants: number): void {
     if (value === EMPTY) return;
 
-    this.addToHolding(client, agent, value);
+    this.tables.holdings.add(agent, client, value);
     this.count(client, agent, value, 1, grants);
     this.setFree(agent, this.without(agent, this.free(agent), value));
   }
@@ -163,8 +159,9 @@ export class Ledger {
       return held;
     }
 
-    const { client, agent, unused, heldBefore } = returns;
+    const { client, agent, unused, heldBefore, wasPending } = returns;
     for (let at = 0; at < held; at++) {
+      if (wasPending[at] === 0) this.removeIfEmpty(client[at]!, agent[at]!);
       if (unused[at] !== EMPTY) this.freeSubtracted(client[at]!, agent[at]!, unused[at]!);
       onFreed(at);
       this.tables.values.drop(heldBefore[at]!);
@@ -180,7 +177,7 @@ export class Ledger {
     if (place < 0) return false;
 
     const held = values.keep(holdings.value(agent, place));
-    this.removeHolding(agent, place);
+    holdings.remove(agent, place);
     this.freeSubtracted(client, agent, held);
     this.recountReleased();
     values.drop(held);
@@ -201,11 +198,19 @@ export class Ledger {
   private subtract(returns: ReturnList, at: number): boolean {
     const { holdings, values } = this.tables;
     const agent = returns.agent[at]!;
+    const unused = returns.unused[at]!;
+    const pending = holdings.pending(agent, returns.client[at]!);
+    const isPending = pending !== EMPTY && unused === returns.offered[at] && values.isSame(pending, unused);
+    returns.wasPending[at] = isPending ? 1 : 0;
+    if (isPending) {
+      returns.heldBefore[at] = returns.unused[at] = holdings.takePending(agent);
+      return true;
+    }
+
     const place = holdings.find(agent, returns.client[at]!);
     if (place < 0) return false;
 
     const held = holdings.value(agent, place);
-    const unused = returns.unused[at]!;
     if (values.isSame(held, unused) && unused === returns.offered[at]) {
       // Release the holding's own value instead of the equal staged one, because other agents and filters may share it.
       returns.unused[at] = held;
@@ -223,18 +228,27 @@ export class Ledger {
     const { holdings, values } = this.tables;
     for (let at = count - 1; at >= 0; at--) {
       const agent = returns.agent[at]!;
+      if (returns.wasPending[at] === 1) {
+        holdings.add(agent, returns.client[at]!, returns.heldBefore[at]!);
+        values.drop(returns.heldBefore[at]!);
+        continue;
+      }
+
       const place = holdings.find(agent, returns.client[at]!);
       values.drop(holdings.value(agent, place));
       holdings.setValue(agent, place, returns.heldBefore[at]!);
     }
   }
 
-  /** Frees resources that were subtracted from a client's holding, and removes the holding if it is empty. */
-  private freeSubtracted(client: number, agent: number, released: number): void {
-    const { holdings, values } = this.tables;
+  private removeIfEmpty(client: number, agent: number): void {
+    const { holdings } = this.tables;
     const place = holdings.find(agent, client);
     if (place >= 0 && holdings.value(agent, place) === EMPTY) holdings.remove(agent, place);
+  }
 
+  /** Frees resources that were subtracted from a client's holding. */
+  private freeSubtracted(client: number, agent: number, released: number): void {
+    const { values } = this.tables;
     const flags = this.count(client, agent, released, -1, 0);
     if (this.overcommitted.has(agent)) return void this.uncounted.push(agent);
 
@@ -271,19 +285,15 @@ export class Ledger {
    * union of the flags of the value's lots.
    */
   private count(client: number, agent: number, value: number, sign: number, grants: number): number {
-    const flags = this.tables.values.sum(value, sign, this.amounts, this.governed);
-    this.countAmounts(client, grants);
-    if ((flags & LotFlag.SHARED) !== 0) this.countShared(client, agent, value, sign);
-    return flags;
-  }
-
-  /** Adds the scratch vectors to the client's allocation in both sorters, and to the quota of its role. */
-  private countAmounts(client: number, grants: number): void {
-    const { forest, roles } = this.tables;
+    const { agents, forest, roles } = this.tables;
+    const flags = agents.sum(agent, value, sign, this.amounts, this.governed);
     const role = roles.clientRole[client]!;
     forest.allocate(roles.clientNode[client]!, this.amounts, 0, grants);
     forest.allocate(roles.roleNode[role]!, this.amounts, 0, grants);
     roles.consume(role, this.governed, 0);
+
+    if ((flags & LotFlag.SHARED) !== 0) this.countShared(client, agent, value, sign);
+    return flags;
   }
 
   /**
@@ -301,22 +311,6 @@ export class Ledger {
       holds.change(roles.clientNode[client]!, agent, identity, kind, unit, copies);
       holds.change(roles.roleNode[roles.clientRole[client]!]!, agent, identity, kind, unit, copies);
     }
-  }
-
-  private addToHolding(client: number, agent: number, value: number): void {
-    const { holdings, values } = this.tables;
-    const place = holdings.find(agent, client);
-    if (place < 0) return holdings.append(agent, client, values.keep(value));
-
-    const before = holdings.value(agent, place);
-    holdings.setValue(agent, place, values.plus(before, value));
-    values.drop(before);
-  }
-
-  private removeHolding(agent: number, place: number): void {
-    const { holdings, values } = this.tables;
-    values.drop(holdings.value(agent, place));
-    holdings.remove(agent, place);
   }
 
   /**

@@ -16,6 +16,8 @@ export class ReturnList {
   rest = new Int32Array(FIRST_LENGTH);
   /** Scratch space of the ledger: the client's holding before this return. */
   heldBefore = new Int32Array(FIRST_LENGTH);
+  /** Scratch space of the ledger: 1 if `heldBefore` was the client's pending grant. */
+  wasPending = new Int32Array(FIRST_LENGTH);
   /** 1 if the client declines the unused part. The ledger ignores this. */
   isDeclined = new Int32Array(FIRST_LENGTH);
 
@@ -39,6 +41,7 @@ export class ReturnList {
     this.unused = grown(Int32Array, this.unused, length);
     this.rest = grown(Int32Array, this.rest, length);
     this.heldBefore = grown(Int32Array, this.heldBefore, length);
+    this.wasPending = grown(Int32Array, this.wasPending, length);
     this.isDeclined = grown(Int32Array, this.isDeclined, length);
   }
 }

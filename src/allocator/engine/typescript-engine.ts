@@ -52,7 +52,7 @@ export class TypeScriptEngine implements AllocationEngine {
     const agents = new AgentTable(options.kinds, values);
     const demands = new DemandTable(options.kinds);
     const output = new Output(values);
-    const holdings = new HoldingTable();
+    const holdings = new HoldingTable(values);
     const holds = new SharedHolds(forest);
 
     // No spread here: V8 would give the tables of each engine their own hidden class, and compile the engine again.

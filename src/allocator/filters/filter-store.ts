@@ -80,7 +80,15 @@ export class FilterStore {
    * Adds an entry at the head of its three chains, and returns its number. `ofClient`, `ofAgent` and `ofBucket` are
    * the former heads. REQUIRES: `reserve` has made room.
    */
-  add(refusal: number, client: number, agent: number, bucket: number, ofClient: number, ofAgent: number, ofBucket: number): number {
+  add(
+    refusal: number,
+    client: number,
+    agent: number,
+    bucket: number,
+    ofClient: number,
+    ofAgent: number,
+    ofBucket: number,
+  ): number {
     const entry = this.nextEntry++;
     const at = startOf(entry);
     const cells = this.pageOf(entry);
