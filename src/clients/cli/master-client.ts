@@ -18,9 +18,6 @@ import { printableCell } from './table.js';
 
 const TIMEOUT_MS = 10_000;
 
-/** Idle connections are closed soon, because a proxy or a firewall may drop them silently. */
-const IDLE_MS = 4000;
-
 /** A request waits for a new leader for this many of its timeouts; by default, that is three session timeouts. */
 const ELECTION_TIMEOUTS = 3;
 const ELECTION_PAUSE_MS = 250;
@@ -66,7 +63,7 @@ export function clientFor(
   cancel?: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): MasterClient {
-  const pool = tls === null ? undefined : clusterPool(tls, 'master', { timeout: IDLE_MS });
+  const pool = tls === null ? undefined : clusterPool(tls, 'master');
   const call = { credential, flagName, timeoutMs, tls, cancel, pool };
   let found: string | null = null;
   const send: MasterClient = async (path, body, read) => {

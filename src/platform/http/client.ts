@@ -1,7 +1,7 @@
 /**
  * A small HTTP client on node:http for executors: they fetch code and ranges of inputs, and upload results. Bodies are
- * streamed, connections are kept alive, and idle requests time out. A request that fails on a stale connection is
- * retried once on a new one; other errors are not retried.
+ * streamed, connections are kept alive, and idle requests time out. Only a request that fails on a stale connection is
+ * repeated.
  */
 import { createHash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
@@ -101,20 +101,17 @@ interface Sending {
   readonly url: string;
   readonly headers: Record<string, string>;
   readonly body?: Uint8Array;
-  /** False: a new connection. */
-  readonly agent: Agent | false;
+  readonly agent: Agent;
   readonly idleTimeoutMs: number;
 }
 
-/** Sends a request, and retries it once if a kept-alive connection was stale. */
 async function sendRequest(given: Sending): Promise<IncomingMessage> {
   const { url, idleTimeoutMs, ...options } = given;
   if (!URL.canParse(url) || !/^https?:/.test(url)) throw failed('INVALID_ARGUMENT', url, 'it is not an HTTP URL');
 
-  let request: ClientRequest | undefined;
   let hasResponse = false;
   const onRequest = (sent: ClientRequest): void => {
-    request = sent.setTimeout(timerMs(idleTimeoutMs), () => {
+    sent.setTimeout(timerMs(idleTimeoutMs), () => {
       if (!hasResponse) sent.destroy(timedOut(url, idleTimeoutMs));
     });
   };
@@ -127,8 +124,6 @@ async function sendRequest(given: Sending): Promise<IncomingMessage> {
     if (error instanceof MeteError) throw error;
 
     const { code, message } = error as NodeJS.ErrnoException;
-    const isStale = request?.reusedSocket === true && (code === 'ECONNRESET' || code === 'EPIPE');
-    if (isStale) return sendRequest({ ...given, agent: false });
     throw failed('UNREACHABLE', url, message || (code ?? 'no connection'), error);
   }
 }

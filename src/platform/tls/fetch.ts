@@ -1,5 +1,5 @@
 /** HTTP requests to masters and agents, with the certificates of their cluster. */
-import type { Agent, AgentOptions, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
@@ -33,16 +33,19 @@ export interface HttpResponse {
   json(): Promise<unknown>;
 }
 
+/** Idle connections are closed soon, because a proxy or a firewall may drop them silently. */
+const IDLE_MS = 4000;
+
 /**
  * Connections that the requests of one identity to one kind of server reuse. The pool checks the certificates, since
  * Node 26 closes the connection of a request that has its own check. TLS sessions are not cached, because a
- * resumed one would skip the check.
+ * resumed one would skip the check. With `idleMs` 0, only the server closes idle connections.
  */
-export function clusterPool(tls: TlsIdentity | null, server: Purpose, options: AgentOptions = {}): Agent {
-  if (tls === null) return createPool(false, options);
+export function clusterPool(tls: TlsIdentity | null, server: Purpose, idleMs = IDLE_MS): Agent {
+  if (tls === null) return createPool(false, { timeout: idleMs });
 
   return createPool(true, {
-    ...options,
+    timeout: idleMs,
     maxCachedSessions: 0,
     checkServerIdentity: (host, certificate) => clientOptions(tls, server).checkServerIdentity(host, certificate),
   });

@@ -35,9 +35,10 @@ export async function requestResponse(url: string | URL, given: HttpRequestOptio
       sent.end(body);
     });
   } catch (error) {
-    // The server may have closed an idle connection just now. Only a read can be repeated without harm.
-    const isStale = sent.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET';
-    if (isStale && sent.method === 'GET') return requestResponse(url, given);
+    // The server may have closed an idle connection just now. Only GET and PUT can be repeated without harm.
+    const { code } = error as NodeJS.ErrnoException;
+    const isStale = sent.reusedSocket && (code === 'ECONNRESET' || code === 'EPIPE');
+    if (isStale && (sent.method === 'GET' || sent.method === 'PUT')) return requestResponse(url, given);
     throw error;
   }
 }

@@ -257,7 +257,7 @@ test('the client reports refused connections, timeouts, HTTP errors and incomple
   await assert.rejects(client.get('ftp://x'), isError('INVALID_ARGUMENT', /not an HTTP URL; write http:/));
 });
 
-test('the client retries once if a kept-alive connection is stale', async (t) => {
+test('the client repeats a request if a kept-alive connection is stale', async (t) => {
   let connections = 0;
   const server = createSocketServer((socket) => {
     let requests = 0;
@@ -277,4 +277,7 @@ test('the client retries once if a kept-alive connection is stale', async (t) =>
     await new Promise((resolve) => setTimeout(resolve, 10)); // the connection is idle now
   }
   assert.equal(connections, 2);
+
+  await client.put(url, new Uint8Array(0));
+  assert.equal(connections, 3);
 });

@@ -108,9 +108,6 @@ function queryOf(path: string): string {
   return new URLSearchParams({ path }).toString();
 }
 
-/** Connections are closed before the time that an agent announces. */
-const IDLE_MS = 4000;
-
 /** The address in the `pid` of an agent: `host:port`. */
 export function addressOf({ pid }: AgentJson): string {
   return pid.replace(/^.*@/, '');
@@ -132,7 +129,7 @@ export function filesOfAgent(
   const pools = new Map<AgentWay['tls'], Agent>();
   const poolFor = ({ tls }: AgentWay): Agent | undefined => {
     if (!reusesConnections) return undefined;
-    if (!pools.has(tls)) pools.set(tls, clusterPool(tls, 'agent', { timeout: IDLE_MS }));
+    if (!pools.has(tls)) pools.set(tls, clusterPool(tls, 'agent'));
     return pools.get(tls);
   };
   /** Runs a request at the first address that responds. */

@@ -32,7 +32,8 @@ const MAX_REASON_LENGTH = 300;
 /** `userSecret`: each user authenticates as the principal of that name, with this secret. */
 export function createJobClient(context: WorkerContext, userSecret: string | null): JobClient {
   const { tls = null } = context;
-  const agent = clusterPool(tls, 'master');
+  // Connections stay open, or handshakes would count as the latency of jobs.
+  const agent = clusterPool(tls, 'master', 0);
   const closing = new AbortController();
   let retries = 0;
   let ownerKey: Record<string, string> | undefined;
