@@ -213,8 +213,7 @@ class AgentTable {
   /** Undoes a dry run; `before` is the headroom before it. */
   void endDryRun(const std::vector<double>& before);
 
-  /** Works like `ValueStore::sum`. For the agent's own value it copies the amounts, since the lots may miss the cache.
-   */
+  /** Like `ValueStore::sum`. For the agent's own value it copies the amounts, as the lots may miss the cache. */
   int sum(int agent, Value value, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
     if (value != agents[agent].value || agents[agent].hasScalarLots) return values_.sum(value, sign, scalars, governed);
 

@@ -92,7 +92,7 @@ class LedgerTest : public SampleValues {
 
   Numbers freeLots() { return lotsOf(ledger.free(0)); }
 
-  Numbers heldBy(int client) const {
+  Numbers heldBy(int client) {
     const int place = tables.holdings.find(0, client);
     return place < 0 ? Numbers{} : lotsOf(tables.holdings.value(0, place));
   }
