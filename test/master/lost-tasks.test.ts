@@ -32,6 +32,12 @@ function scene() {
   };
 }
 
+function retry({ world, framework }: ReturnType<typeof scene>, agent: AgentPeer) {
+  world.advance(10_000);
+  const offer = framework.offers().findLast(({ agentId }) => agentId === agent.id)!;
+  framework.launch(offer, task('t', offer));
+}
+
 test('[B35] a connection that is reset loses no task', () => {
   const { world, agent, states, comeBack } = scene();
   agent.close();
@@ -157,19 +163,13 @@ test('a retry with the id of the lost task gets its statuses', () => {
 });
 
 test('a retry that is refused for its id neither kills the lost task nor cancels its kill', () => {
-  const retry = ({ world, framework }: ReturnType<typeof scene>, agent: AgentPeer) => {
-    world.advance(10_000);
-    const offer = framework.offers().findLast(({ agentId }) => agentId === agent.id)!;
-    framework.launch(offer, task('t', offer));
-  };
-
   const returned = scene();
   LOSSES.unreachable!(returned.world, returned.agent);
   const again = returned.comeBack();
   retry(returned, again);
   again.update(returned.framework.id, again.status('t', 'TASK_FINISHED'));
   assert.deepEqual(again.take('KILL_TASK'), []);
-  assert.deepEqual(returned.states(), ['t TASK_LOST', 't TASK_ERROR', 't TASK_FINISHED']);
+  assert.deepEqual(returned.states(), ['t TASK_LOST', 't TASK_ERROR', 't TASK_RUNNING', 't TASK_FINISHED']);
 
   const killed = scene();
   LOSSES.unreachable!(killed.world, killed.agent);
@@ -177,6 +177,23 @@ test('a retry that is refused for its id neither kills the lost task nor cancels
   retry(killed, killed.world.agent());
   assert.equal(killed.states().at(-1), 't TASK_ERROR');
   assert.equal(killed.comeBack().takeOne('KILL_TASK').taskId, 't');
+});
+
+test('a retry whose id belongs to a lost task that is being killed is lost, too, and the next one runs', () => {
+  const play = scene();
+  const { world, framework, agent, states, comeBack } = play;
+  LOSSES.disconnected!(world, agent);
+  launched(world, framework, world.agent(), 'other');
+  const again = comeBack();
+  assert.equal(again.takeOne('KILL_TASK').taskId, 't');
+
+  retry(play, again);
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  assert.deepEqual(states(), ['t TASK_LOST']);
+
+  retry(play, again);
+  again.update(framework.id, again.status('t', 'TASK_RUNNING'));
+  assert.deepEqual(states(), ['t TASK_RUNNING']);
 });
 
 test('a lost task that returns before its retry is killed when the retry is launched', () => {

@@ -11,8 +11,7 @@ import { discardOffer, rescindGang } from '../offers/offers.js';
 import { dropOperation } from '../operations/resource-operations.js';
 import { toFramework, toLink, warn } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
-import { countFailedLaunch } from '../tasks/failed-launches.js';
-import { refuseTask } from '../tasks/master-statuses.js';
+import { countFailedLaunch, refuseTask } from '../tasks/failed-launches.js';
 import { findOffer, openOffersOf } from '../offers/offer-table.js';
 
 type CallRefused = Extract<MasterEvent, { type: 'CallRefused' }>;

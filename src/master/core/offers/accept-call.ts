@@ -4,6 +4,7 @@ import type { MasterEffect } from '../events.js';
 import { acceptOptimistic } from '../optimistic/accepts.js';
 import type { Framework, MasterState } from '../state.js';
 import { noteLaunch } from '../tasks/lost-tasks.js';
+import { repeatStarts } from '../tasks/reconcile.js';
 import { upgradeOperation, validateOffers } from '../validation/index.js';
 import { mergeOffers, performAccept, refuseAll, tasksOf } from './accept.js';
 import { acceptGang, gangOf } from './gang.js';
@@ -17,8 +18,17 @@ export function acceptOffers(
 ): void {
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
   const tasks = call.operations.flatMap(tasksOf);
-  if (tasks.length > 0) noteLaunch(state, framework, tasks, effects);
+  const revealed = tasks.length > 0 ? noteLaunch(state, framework, tasks, effects) : [];
+  dispatchAccept(state, framework, call, effects);
+  repeatStarts(state, revealed, effects);
+}
 
+function dispatchAccept(
+  state: MasterState,
+  framework: Framework,
+  call: MessageOf<'ACCEPT'>,
+  effects: MasterEffect[],
+): void {
   const gang = gangOf(state, call.offerIds);
   if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);
 

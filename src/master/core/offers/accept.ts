@@ -10,7 +10,7 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
-import { countFailedLaunch } from '../tasks/failed-launches.js';
+import { countFailedLaunch, refuseTask } from '../tasks/failed-launches.js';
 import { launch, launchGroup } from '../tasks/launch.js';
 import { lastingFromNow } from './filters.js';
 import { takeNamedVolumes } from './named-volumes.js';
@@ -23,7 +23,7 @@ import { noteResponse } from '../optimistic/exclusivity.js';
 import { warn } from '../send.js';
 import { limitOf, reportEnds, splitUnused, withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
-import { lossState, refuseTask } from '../tasks/master-statuses.js';
+import { lossState } from '../tasks/master-statuses.js';
 import { validateOperationForm, validateOperationId } from '../validation/index.js';
 
 /** Performs the operations of an ACCEPT on its merged offers. `offer` is the first of those offers. */

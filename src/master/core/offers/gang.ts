@@ -11,9 +11,8 @@ import { rescindOffer } from './offers.js';
 import { withLimits } from './time-limits.js';
 import type { Framework, Gang, MasterState, Offer } from '../state.js';
 import { launchRefusalOf } from '../tasks/dry-run.js';
-import { countFailedLaunch } from '../tasks/failed-launches.js';
+import { countFailedLaunch, refuseTask } from '../tasks/failed-launches.js';
 import { launch } from '../tasks/launch.js';
-import { refuseTask } from '../tasks/master-statuses.js';
 import type { Refusal } from '../validation/index.js';
 
 export function gangOf({ offers }: MasterState, ids: readonly OfferId[]): Gang | null {

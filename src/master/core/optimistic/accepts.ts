@@ -18,6 +18,7 @@ import { discardOffer, rescindOptimistically } from '../offers/offers.js';
 import { reoffer } from '../offers/reoffer.js';
 import { warn } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
+import { forgetFormerTasks } from '../tasks/lost-tasks.js';
 import { armOptimistic } from './exclusivity.js';
 import { explainMisfits, type Fit, fitOperations, type Free, type Misfit } from './fit.js';
 import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
@@ -275,6 +276,8 @@ function performFit(
   allocator.preemption.hold(offer, agent.id, available);
   const acceptance = newAcceptance(state, [offer], available);
   if (isRestated === true) acceptance.launches = null;
+  // While the call waited, a lost task may have ended, and freed its id for one of these tasks.
+  forgetFormerTasks(offer.framework, operations.flatMap(tasksOf));
   performAccept(state, acceptance, offer, { ...call, operations }, effects);
 
   // `performAccept` saw only `available`, so its filter misses the declined resources that have gone to others.

@@ -1,11 +1,40 @@
-/** Counts launches that get TASK_ERROR against stated demand. Otherwise their tasks would be offered without end. */
+/** Launches that the master rejects: their statuses, and their effect on stated demand. */
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
+import { countReason } from '../counters.js';
+import type { MasterEffect } from '../events.js';
 import type { Acceptance } from '../offers/acceptance.js';
-import type { MasterState } from '../state.js';
+import { auditFrameworkDenial, toFramework } from '../send.js';
+import type { Framework, MasterState } from '../state.js';
 import { toResources, validateResourceList } from '../validation/resources.js';
+import { isIdFreeSoon } from './lost-tasks.js';
+import { countTerminated, lossState, masterStatus, type StatusDetail } from './master-statuses.js';
 
-/** `tasks` are one task, or a task group, which counts as one. */
+/** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */
+export function refuseTask(
+  state: MasterState,
+  framework: Framework,
+  given: StatusDetail,
+  effects: MasterEffect[],
+): void {
+  let detail = given;
+  if (given.reason === 'REASON_TASK_UNAUTHORIZED' || given.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
+    auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: given.taskId, reason: given.message }, effects);
+  } else if (given.state === 'TASK_ERROR' && isIdFreeSoon(state, framework, given.taskId)) {
+    // Frameworks give up after TASK_ERROR, but a later attempt will succeed.
+    const message = 'The lost task with this ID has returned, and is still being killed';
+    detail = { ...given, state: lossState(framework, 'TASK_DROPPED'), message };
+  }
+
+  countTerminated(state, framework, detail.state);
+  countReason(state.counters, detail.state, 'SOURCE_MASTER', detail.reason);
+  toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
+}
+
+/**
+ * Counts a launch that got TASK_ERROR against stated demand, or its tasks would be offered without end. `tasks` are one
+ * task, or a task group, which counts as one.
+ */
 export function countFailedLaunch(
   state: MasterState,
   { framework, agent, role }: Pick<Acceptance, 'framework' | 'agent' | 'role'>,

@@ -18,10 +18,9 @@ import { loseTask } from '../agents/loss.js';
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { type Launched, launchEqual } from './equal-launches.js';
 import { addExecutor, executorOf, removeExecutor } from './executors.js';
-import { countFailedLaunch } from './failed-launches.js';
+import { countFailedLaunch, refuseTask } from './failed-launches.js';
 import { toAgent } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
-import { refuseTask } from './master-statuses.js';
 import { addTask, resourcesOf } from './tasks.js';
 import {
   completeTask,

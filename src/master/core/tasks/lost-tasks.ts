@@ -5,8 +5,9 @@
  *
  * For the framework, TASK_LOST stays the end of the task, since a second end would make it retry a second time. It gets
  * no further status but a **result**: TASK_FINISHED, or TASK_FAILED while it has launched nothing. Only a framework that
- * reconciles learns that the task runs again; it then gets all statuses. It does not learn that of a task that the master
- * is killing, unless the task outlives the kill: then only the framework can decide to shut the executor down.
+ * reconciles, or retries with the same id, learns that the task runs again; it then gets all statuses. It does not learn
+ * that of a task that the master is killing, unless the task outlives the kill: then only the framework can decide to
+ * shut the executor down.
  */
 import type { TaskInfo, TaskState, TaskStatus } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
@@ -65,34 +66,58 @@ export function noteKill({ losses }: Framework, taskId: TaskId): void {
   if (losses.reported.has(taskId)) losses.reported.set(taskId, KILLED);
 }
 
+function isEnding(state: MasterState, task: Task): boolean {
+  return hasReleasedResources(task.state) || state.nowMs < (task.kill?.hiddenUntilMs ?? 0);
+}
+
 /** Call it before a reconciliation of the task is answered. */
 export function noteReconciled(state: MasterState, task: Task): void {
-  const isEnding = hasReleasedResources(task.state) || state.nowMs < (task.kill?.hiddenUntilMs ?? 0);
-  if (!isEnding) task.framework.losses.reported.delete(task.id);
+  if (!isEnding(state, task)) task.framework.losses.reported.delete(task.id);
+}
+
+/** Whether a lost task has returned, and keeps its id only until it has ended without a result. */
+export function isIdFreeSoon(state: MasterState, { losses, tasks }: Framework, taskId: TaskId): boolean {
+  const task = losses.reported.has(taskId) ? tasks.get(taskId) : undefined;
+  return task !== undefined && isEnding(state, task) && task.state !== 'TASK_FINISHED';
 }
 
 /**
  * Call it when a framework launches tasks. They may have the ids of lost tasks. The master refuses an id that is still
- * in use, so the former task is then no duplicate, and its kill still counts.
+ * in use, so the former task is then no duplicate, and its kill still counts. Returns the former tasks that run on,
+ * whose states the framework must get after the refusals.
  */
 export function noteLaunch(
   state: MasterState,
   framework: Framework,
   tasks: readonly TaskInfo[],
   effects: MasterEffect[],
-): void {
+): Task[] {
   const { losses } = framework;
   losses.accepts++;
-  if (losses.reported.size === 0 && losses.returned.size === 0) return;
+  if (losses.reported.size === 0 && losses.returned.size === 0) return [];
 
+  forgetFormerTasks(framework, tasks);
+  const revealed: Task[] = [];
   for (const { taskId } of tasks) {
-    const former = framework.tasks.get(taskId) ?? framework.unreachableTasks.get(taskId);
-    if (former === undefined || losses.reported.get(taskId) !== KILLED) losses.reported.delete(taskId);
-    if (former !== undefined) losses.returned.delete(former);
+    const back = framework.tasks.get(taskId);
+    if (back === undefined) continue;
+
+    losses.returned.delete(back);
+    if (!isEnding(state, back) && losses.reported.delete(taskId)) revealed.push(back);
   }
 
   for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(state, task, effects);
   losses.returned.clear();
+  return revealed;
+}
+
+/** Forgets the losses of absent tasks whose ids are launched again, so that no status with these ids is withheld. */
+export function forgetFormerTasks(framework: Framework, tasks: readonly TaskInfo[]): void {
+  const { reported } = framework.losses;
+  for (const { taskId } of reported.size === 0 ? [] : tasks) {
+    const awaitsKill = framework.unreachableTasks.has(taskId) && reported.get(taskId) === KILLED;
+    if (!awaitsKill && !framework.tasks.has(taskId)) reported.delete(taskId);
+  }
 }
 
 function killDuplicate(state: MasterState, task: Task, effects: MasterEffect[]): void {

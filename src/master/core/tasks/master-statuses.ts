@@ -12,9 +12,6 @@ import {
   type TaskState,
   type TaskStatus,
 } from '../../../protocol/messages/task.js';
-import { countReason } from '../counters.js';
-import type { MasterEffect } from '../events.js';
-import { auditFrameworkDenial, toFramework } from '../send.js';
 import type { Framework, RecordedStatus, MasterState, Task } from '../state.js';
 
 export interface StatusDetail {
@@ -79,21 +76,6 @@ function endFieldsOf({ exitCode, signal, takenPort }: RecordedStatus): EndFields
  */
 export function lossState(framework: Framework, refined: TaskState): TaskState {
   return framework.capabilities.has('PARTITION_AWARE') ? refined : 'TASK_LOST';
-}
-
-/** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */
-export function refuseTask(
-  state: MasterState,
-  framework: Framework,
-  detail: StatusDetail,
-  effects: MasterEffect[],
-): void {
-  if (detail.reason === 'REASON_TASK_UNAUTHORIZED' || detail.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
-    auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: detail.taskId, reason: detail.message }, effects);
-  }
-  countTerminated(state, framework, detail.state);
-  countReason(state.counters, detail.state, 'SOURCE_MASTER', detail.reason);
-  toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
 }
 
 export function countTerminated(state: MasterState, framework: Framework, ended: TaskState, count = 1): void {
