@@ -179,21 +179,34 @@ test('a retry that is refused for its id neither kills the lost task nor cancels
   assert.equal(killed.comeBack().takeOne('KILL_TASK').taskId, 't');
 });
 
-test('a retry whose id belongs to a lost task that is being killed is lost, too, and the next one runs', () => {
+function whileKilling() {
   const play = scene();
-  const { world, framework, agent, states, comeBack } = play;
-  LOSSES.disconnected!(world, agent);
-  launched(world, framework, world.agent(), 'other');
-  const again = comeBack();
+  LOSSES.disconnected!(play.world, play.agent);
+  launched(play.world, play.framework, play.world.agent(), 'other');
+  const again = play.comeBack();
   assert.equal(again.takeOne('KILL_TASK').taskId, 't');
+  return { ...play, again };
+}
 
-  retry(play, again);
+test('an agent is offered to a framework only when its lost tasks there have been killed, so that a retry runs', () => {
+  const play = whileKilling();
+  const { world, framework, again, states } = play;
+  world.advance(20_000);
+  assert.ok(framework.offers().every(({ agentId }) => agentId !== again.id));
+
   again.update(framework.id, again.status('t', 'TASK_KILLED'));
-  assert.deepEqual(states(), ['t TASK_LOST']);
-
   retry(play, again);
   again.update(framework.id, again.status('t', 'TASK_RUNNING'));
   assert.deepEqual(states(), ['t TASK_RUNNING']);
+});
+
+test('a retry elsewhere is lost while its id belongs to a task that is being killed, also after a further kill', () => {
+  const play = whileKilling();
+  const { world, framework, again, states } = play;
+  framework.send({ type: 'KILL', taskId: asTask('t') });
+  retry(play, world.agent());
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  assert.deepEqual(states(), ['t TASK_LOST']);
 });
 
 test('a lost task that returns before its retry is killed when the retry is launched', () => {

@@ -160,6 +160,8 @@ export interface Agent {
   hasDiskPressure: boolean;
   /** Whether only its disk keeps it inactive. It is then offered for instances that can run nowhere else. */
   isLastResort: boolean;
+  /** Until then, it may have lost tasks that the master is killing (tasks/lost-tasks.ts). */
+  killsLostUntilMs: number;
   /**
    * Whether the agent rejects new tasks because it was sent DRAIN. Even if the drain is cancelled, the agent keeps
    * rejecting them until all its current tasks have ended.
@@ -329,7 +331,7 @@ export interface Task extends Listed<Task>, UpdateUuid {
     readonly preemption?: string;
     readonly isOfDrain?: boolean;
     /** For a task that was reported as lost: until then, reconciliation does not reveal that it runs. */
-    readonly hiddenUntilMs?: number;
+    readonly hiddenUntilMs?: number | undefined;
   } | null;
   /** When the task's `max_completion_time` expires. Set only while the task holds resources. */
   latestEndMs?: number | undefined;

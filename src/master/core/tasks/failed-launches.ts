@@ -10,19 +10,23 @@ import { toResources, validateResourceList } from '../validation/resources.js';
 import { isIdFreeSoon } from './lost-tasks.js';
 import { countTerminated, lossState, masterStatus, type StatusDetail } from './master-statuses.js';
 
-/** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */
+/**
+ * Rejects a task before its launch: sends a status update to the framework, and updates the metrics. `group` has all
+ * tasks that are rejected together.
+ */
 export function refuseTask(
   state: MasterState,
   framework: Framework,
   given: StatusDetail,
   effects: MasterEffect[],
+  group: readonly Pick<TaskInfo, 'taskId'>[] = [given],
 ): void {
   let detail = given;
   if (given.reason === 'REASON_TASK_UNAUTHORIZED' || given.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
     auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: given.taskId, reason: given.message }, effects);
-  } else if (given.state === 'TASK_ERROR' && isIdFreeSoon(state, framework, given.taskId)) {
+  } else if (given.state === 'TASK_ERROR' && group.some(({ taskId }) => isIdFreeSoon(state, framework, taskId))) {
     // Frameworks give up after TASK_ERROR, but a later attempt will succeed.
-    const message = 'The lost task with this ID has returned, and is still being killed';
+    const message = 'A lost task with the same ID has returned, and is still being killed';
     detail = { ...given, state: lossState(framework, 'TASK_DROPPED'), message };
   }
 

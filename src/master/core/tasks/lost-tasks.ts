@@ -14,7 +14,7 @@ import type { TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { evictOldest } from '../history.js';
 import { info, toFramework } from '../send.js';
-import type { Framework, MasterState, Task } from '../state.js';
+import type { Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
 import { sendKill } from './kill.js';
 
@@ -23,6 +23,9 @@ const MAX_REPORTED_LOSSES = 100_000;
 
 /** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
 const KILL_TIMEOUT_MS = 60_000;
+
+/** How long `skipWhileKilling` keeps an agent back before it checks again. An executor can exit meanwhile. */
+const SKIP_MS = 1000;
 
 /** Takes the place of the number of accepts in the report of a task that the framework has killed. It equals none. */
 const KILLED = -1;
@@ -82,6 +85,20 @@ export function isIdFreeSoon(state: MasterState, { losses, tasks }: Framework, t
 }
 
 /**
+ * Keeps an agent from a framework while lost tasks of that framework are being killed there, and returns whether it has
+ * done so. A framework that waits for this agent would use up its retries while the ids of those tasks are taken.
+ */
+export function skipWhileKilling(state: MasterState, offer: Pick<Offer, 'framework' | 'agent' | 'role'>): boolean {
+  const { framework, agent, role } = offer;
+  if (![...agent.tasks].some((task) => task.framework === framework && isIdFreeSoon(state, framework, task.id)))
+    return false;
+
+  const { steering } = state.allocator;
+  steering.skip(steering.clientOf(framework.id, role), agent.id, agent.total, state.nowMs + SKIP_MS);
+  return true;
+}
+
+/**
  * Call it when a framework launches tasks. They may have the ids of lost tasks. The master refuses an id that is still
  * in use, so the former task is then no duplicate, and its kill still counts. Returns the former tasks that run on,
  * whose states the framework must get after the refusals.
@@ -123,6 +140,8 @@ export function forgetFormerTasks(framework: Framework, tasks: readonly TaskInfo
 function killDuplicate(state: MasterState, task: Task, effects: MasterEffect[]): void {
   info(effects, 'killing a task that was reported as lost', { framework: task.framework.id, task: task.id });
   const graceMs = task.extras.killPolicy?.gracePeriodMs ?? 0;
-  task.kill = { policy: undefined, hiddenUntilMs: state.nowMs + graceMs + KILL_TIMEOUT_MS };
+  const hiddenUntilMs = state.nowMs + graceMs + KILL_TIMEOUT_MS;
+  task.kill = { policy: undefined, hiddenUntilMs };
+  if (task.agent !== null) task.agent.killsLostUntilMs = Math.max(task.agent.killsLostUntilMs, hiddenUntilMs);
   sendKill(task, effects);
 }
