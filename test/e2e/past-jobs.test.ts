@@ -33,7 +33,9 @@ forEachSetup((setup) => {
 
     await submit({ name: 'good', displayName: 'a good one', command: 'echo fine' });
     await submit({ name: 'mixed', count: 2, command: 'exit $METE_INDEX' });
-    await submit({ name: 'spare' });
+    // Sequence numbers fall behind the clock, so the time of this job is later than the number of its task.
+    await statusOf('wait', 'good');
+    await submit({ name: 'spare', command: 'echo late' });
     assert.equal(await statusOf('wait', 'good', 'mixed', 'spare'), 1);
 
     const jobs = Array.from({ length: 1000 }, (_, i) => ({ ...common, name: `n${i}`, command: 'true', suspend: true }));
@@ -61,6 +63,7 @@ forEachSetup((setup) => {
     assert.equal(await statusOf('wait', 'good', '1', 'a good one'), 0);
     assert.equal(await statusOf('wait', 'mixed'), 1);
     assert.equal((await mete('logs', 'good')).stdout, 'fine\n');
+    assert.equal((await mete('logs', 'spare')).stdout, 'late\n');
     assert.match((await mete('job', 'mixed')).stdout, /1\/2 succeeded/);
     assert.match((await mete('history', 'a good one')).stdout, /good\.0/);
     assert.match((await mete('jobs', '--all', 'good')).stderr, /see mete job good/);

@@ -13,6 +13,8 @@ export interface ArchivedFacts extends JobFacts {
   readonly isReplaced?: boolean;
   /** The latest sequence number when the line was written. */
   readonly sequence?: number;
+  /** Tasks of its name with a lower sequence number are of former jobs. Absent until 0.7.0. */
+  readonly createdSequence?: number;
 }
 
 /** A job as a query returns it; `json` is its record. */

@@ -195,9 +195,10 @@ export function factsOf({ state, job }: FoundJob): JobFacts {
 /** What the archive keeps of a job. */
 export function endedJobOf(state: ControllerState, job: RemovedJob): EndedJob {
   const found = { state, job };
-  const jobName = job.stored.spec.name;
+  const { spec, createdSequence = 0 } = job.stored;
+  const jobName = spec.name;
   const isReplaced = state.jobs.has(jobName);
   const { isDeleted, removedSequence: sequence } = job;
-  const more = { jobName, isReplaced, frameworkId: state.driver.frameworkId, isDeleted, sequence };
+  const more = { jobName, isReplaced, frameworkId: state.driver.frameworkId, isDeleted, sequence, createdSequence };
   return [Object.assign(factsOf(found), more), recordOf(found, summarizeJob(state, job))];
 }

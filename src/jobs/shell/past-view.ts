@@ -9,7 +9,7 @@ export function succeededIn({ instances }: JobRecord): number {
   return instances.filter(({ state }) => state === 'SUCCEEDED').length;
 }
 
-export function summarizePastJob({ name, record }: PastJob): JobSummary {
+export function summarizePastJob({ name, facts, record }: PastJob): JobSummary {
   const { state, role, principal, count, created, ended, message, number, priority, instances } = record;
   const succeeded = succeededIn(record);
   return {
@@ -33,6 +33,7 @@ export function summarizePastJob({ name, record }: PastJob): JobSummary {
     version: 0,
     created,
     changed: ended ?? created,
+    ...defined({ created_sequence: facts.createdSequence }),
     message,
     number,
     display_name: record.display_name === name ? null : record.display_name,
