@@ -32,7 +32,7 @@ function dispatchAccept(
   const gang = gangOf(state, call.offerIds);
   if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);
 
-  for (const { type, launch } of call.operations) {
+  for (const { type, launch } of call.operations ?? []) {
     if (type !== 'LAUNCH') continue;
     if (launch !== undefined && launch.taskInfos.length > 0) state.counters.plain.messages_launch_tasks++;
     else state.counters.plain.messages_decline_offers++;
