@@ -2,7 +2,7 @@
  * The controller's reaction to changes of agents: services on every agent, volumes, and tasks that it does not know.
  */
 import { call } from '../../framework/driver/core/calls.js';
-import type { AgentId } from '../../protocol/schema/schema.js';
+import { reconcileCalls } from '../../protocol/messages/reconcile-calls.js';
 import type { AgentList } from './agent-watch.js';
 import { adoptFramework } from './create.js';
 import { cancelMoves } from './drains.js';
@@ -89,20 +89,19 @@ function unlistAbsent(state: ControllerState, job: Job, { agents, outage, expire
   }
 }
 
-/** If an absent agent returns, its unlisted tasks do not wait for the next reconciliation, which may be a minute away. */
+/**
+ * Asks for the tasks that a returned agent has not confirmed. A new leader does not know them, so it cannot report that
+ * a reboot has ended them, and the next reconciliation may be a minute away.
+ */
 function reconcileReturned(state: ControllerState, { agents }: AgentList, effects: ControllerEffects): void {
-  const returned = new Set<AgentId>();
-  for (const [id, { status }] of state.agents ?? []) {
-    if (status === 'absent' && agents.get(id)?.isConnected === true) returned.add(id);
-  }
+  const absent = [...(state.agents ?? [])].flatMap(([id, { status }]) => (status === 'absent' ? id : []));
+  const returned = new Set([...absent, ...state.unreachable.keys()].filter((id) => agents.get(id)?.isConnected));
   if (returned.size === 0) return;
 
-  for (const [taskId, { task }] of state.byTask) {
-    const { agentId, isUnconfirmed, isHealthy, address } = task;
-    const isUnlisted = isUnconfirmed && address !== null && !isHealthy;
-    if (isUnlisted && returned.has(agentId))
-      call(state.driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
-  }
+  const tasks = [...state.byTask.values()].map(({ task }) => task);
+  const unconfirmed = tasks.filter(({ isUnconfirmed, agentId }) => isUnconfirmed && returned.has(agentId));
+  const calls = reconcileCalls(unconfirmed.map(({ id, agentId }) => ({ taskId: id, agentId })));
+  for (const message of calls) call(state.driver, message, effects);
 }
 
 /** Kills the tasks that were replaced or removed while their agent was disconnected. */

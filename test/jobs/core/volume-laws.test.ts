@@ -172,6 +172,23 @@ for (const end of ['returns', 'is marked gone']) {
   });
 }
 
+test('a stop that waits for an unreachable agent ends soon if a new leader gets that agent back after a reboot', () => {
+  const on = running();
+  const [host] = on.existing().values();
+  on.settle(
+    () => on.network.cut(host!, 'master'),
+    () => on.reboot(host!),
+    () => on.failOver(),
+    () => on.call({ type: 'STOP', name: 'db' }),
+    () => undefined,
+    () => undefined,
+  );
+  assert.equal(on.job('db').state, 'STOPPING');
+
+  on.settle(() => on.network.healAll());
+  assert.equal(on.job('db').state, 'STOPPED');
+});
+
 test('a job with two volumes stays held while the agent of one is away, and starts on neither', () => {
   const on = new Database();
   const [first, second] = on.withTwoVolumes();
