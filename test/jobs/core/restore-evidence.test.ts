@@ -89,6 +89,12 @@ test('an index that was requeued while it ran does not get its retries back by a
   assert.deepEqual(outcomeOf(play, 'restore'), outcomeOf(play, 'failover'));
 });
 
+test('a follower waits again for a job that was requeued since the backup, and has not launched yet', () => {
+  const steps = [{ type: 'HOLD', name: 'work' }, 9100, { type: 'REQUEUE', name: 'work' }] satisfies Play['steps'];
+  const { results } = outcomeOf({ spec: WORK, steps, backupAt: 0, afterOnce: false }, 'restore');
+  assert.deepEqual(results, ['WAITING 0', 'WAITING 0']);
+});
+
 for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {
   test(`${kind} that was stopped while it ran stays stopped, although the history is lost`, () => {
     const on = cluster();

@@ -30,8 +30,20 @@ export function attemptsOf(findings: Findings, name: string): Attempt[] {
   return all.sort((a, b) => a.sequence - b.sequence || a.index - b.index);
 }
 
+/** When a job last began to work towards a new result. A requeued job may not have launched anything yet. */
+function lastStartOf(state: ControllerState, { evidence }: Findings, { stored, instances }: Job): number {
+  let last = runOrderOf(state, stored);
+  for (const instance of instances.values()) last = Math.max(last, launchOrderOf(state, instance));
+
+  const own = evidence.get(stored.spec.name);
+  for (const mark of own?.isReplayed === true ? own.marks : []) {
+    if (mark.type === 'requeued') last = Math.max(last, mark.after);
+  }
+  return last;
+}
+
 /** Where the present run begins. A follower runs again after each new result, so its predecessors count, too. */
-function beginOf(state: ControllerState, follower: Job): number {
+function beginOf(state: ControllerState, findings: Findings, follower: Job): number {
   let begin = runOrderOf(state, follower.stored);
   const jobs = new Set([follower]);
   for (const { stored } of jobs) {
@@ -40,8 +52,7 @@ function beginOf(state: ControllerState, follower: Job): number {
       // A later job that has taken the name of a predecessor repeats no follower.
       if (other === undefined || condition === 'started' || (other.stored.number ?? 0) > (stored.number ?? 0)) continue;
 
-      begin = Math.max(begin, runOrderOf(state, other.stored));
-      for (const instance of other.instances.values()) begin = Math.max(begin, launchOrderOf(state, instance));
+      begin = Math.max(begin, lastStartOf(state, findings, other));
       if (other.isHeld) jobs.add(other);
     }
   }
@@ -59,7 +70,7 @@ export function attemptsOfRun(
 
   const { stored } = job;
   const running = new Set(foundTasks(findings, stored.spec.name).map(({ task }) => runningIndexOf(task).id));
-  const begin = beginOf(state, job);
+  const begin = beginOf(state, findings, job);
   const isKnown = ({ sequence, index }: Attempt): boolean =>
     launchOrderOf(state, job.instances.get(index)) === sequence;
   const isSameWork = ({ labels }: Attempt): boolean =>
