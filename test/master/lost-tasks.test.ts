@@ -16,8 +16,8 @@ const LOSSES: Record<string, (world: World, agent: AgentPeer) => void> = {
   },
 };
 
-function scene() {
-  const world = new World();
+function scene(settings = {}) {
+  const world = new World(settings);
   const framework = world.framework();
   const agent = world.agent();
   launched(world, framework, agent, 't');
@@ -179,8 +179,8 @@ test('a retry that is refused for its id neither kills the lost task nor cancels
   assert.equal(killed.comeBack().takeOne('KILL_TASK').taskId, 't');
 });
 
-function whileKilling() {
-  const play = scene();
+function whileKilling(settings = {}) {
+  const play = scene(settings);
   LOSSES.disconnected!(play.world, play.agent);
   launched(play.world, play.framework, play.world.agent(), 'other');
   const again = play.comeBack();
@@ -188,24 +188,67 @@ function whileKilling() {
   return { ...play, again };
 }
 
-test('an agent is offered to a framework only when its lost tasks there have been killed, so that a retry runs', () => {
-  const play = whileKilling();
-  const { world, framework, again, states } = play;
-  world.advance(20_000);
-  assert.ok(framework.offers().every(({ agentId }) => agentId !== again.id));
+const idsRunBy = (agent: AgentPeer) => agent.take('RUN_TASK').map((run) => run.task.taskId);
+
+for (const [flow, settings] of Object.entries({ own: {}, Mesos: { adaptiveOffers: false, toleratesPauses: false } })) {
+  for (const place of ['on the same agent', 'elsewhere']) {
+    test(`a retry ${place} waits for the id of a lost task that is being killed, with the ${flow} flow`, () => {
+      const play = whileKilling(settings);
+      const { world, framework, again, states } = play;
+      const agent = place === 'elsewhere' ? world.agent() : again;
+      retry(play, agent);
+      world.advance(30_000);
+      framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t') }] });
+      assert.deepEqual([states(), idsRunBy(agent)], [['t TASK_STAGING'], []]);
+
+      again.update(framework.id, again.status('t', 'TASK_KILLED'));
+      assert.deepEqual(idsRunBy(agent), ['t']);
+      agent.update(framework.id, agent.status('t', 'TASK_RUNNING'));
+      assert.deepEqual(states(), ['t TASK_RUNNING']);
+    });
+  }
+}
+
+test('a retry that waits for its id keeps its resources, and delays no other task of its call', () => {
+  const { world, framework, again } = whileKilling();
+  const agent = world.agent();
+  world.advance(10_000);
+  const offer = framework.offers().findLast(({ agentId }) => agentId === agent.id)!;
+  framework.launch(offer, task('t', offer), task('sibling', offer));
+  assert.deepEqual(idsRunBy(agent), ['sibling']);
+
+  const free = () => world.state.allocator.optimistic.available(agent.id);
+  const [sibling] = world.state.agents.get(agent.id)!.tasks;
+  const left = world.state.agents.get(agent.id)!.total.minus(sibling!.resources).minus(sibling!.resources);
+  assert.ok(left.contains(free()));
 
   again.update(framework.id, again.status('t', 'TASK_KILLED'));
-  retry(play, again);
-  again.update(framework.id, again.status('t', 'TASK_RUNNING'));
-  assert.deepEqual(states(), ['t TASK_RUNNING']);
+  assert.deepEqual(idsRunBy(agent), ['t']);
 });
 
-test('a retry elsewhere is lost while its id belongs to a task that is being killed, also after a further kill', () => {
+test('a kill of a retry that waits for its id reaches the retry', () => {
   const play = whileKilling();
-  const { world, framework, again, states } = play;
+  const { world, framework, again } = play;
+  const agent = world.agent();
+  retry(play, agent);
   framework.send({ type: 'KILL', taskId: asTask('t') });
-  retry(play, world.agent());
   again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  assert.deepEqual([idsRunBy(agent), agent.takeOne('KILL_TASK').taskId], [['t'], 't']);
+});
+
+test('a retry is refused once the lost task has outlived its kill, and the framework learns that this one runs', () => {
+  const play = whileKilling();
+  const agent = play.world.agent();
+  retry(play, agent);
+  play.world.advance(60_000);
+  assert.deepEqual([play.states(), idsRunBy(agent)], [['t TASK_ERROR', 't TASK_RUNNING'], []]);
+  assert.equal(play.world.state.optimistic.accepts.size, 0);
+});
+
+test('a drain does not reveal a lost task that is being killed', () => {
+  const { world, framework, again, states } = whileKilling();
+  world.operator({ type: 'DRAIN_AGENT', agentId: again.id });
+  framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t') }] });
   assert.deepEqual(states(), ['t TASK_LOST']);
 });
 

@@ -130,6 +130,8 @@ export interface Losses {
   readonly reported: Map<TaskId, number>;
   /** Those that have returned, and run until the framework's next launch. */
   readonly returned: Set<Task>;
+  /** Those that the master has killed, each with the time from which it counts as ignoring the kill. */
+  readonly killDeadlines: Map<Task, number>;
 }
 
 export interface Agent {
@@ -160,8 +162,6 @@ export interface Agent {
   hasDiskPressure: boolean;
   /** Whether only its disk keeps it inactive. It is then offered for instances that can run nowhere else. */
   isLastResort: boolean;
-  /** Until then, it may have lost tasks that the master is killing (tasks/lost-tasks.ts). */
-  killsLostUntilMs: number;
   /**
    * Whether the agent rejects new tasks because it was sent DRAIN. Even if the drain is cancelled, the agent keeps
    * rejecting them until all its current tasks have ended.
@@ -330,8 +330,6 @@ export interface Task extends Listed<Task>, UpdateUuid {
     readonly policy: KillPolicy | undefined;
     readonly preemption?: string;
     readonly isOfDrain?: boolean;
-    /** For a task that was reported as lost: until then, reconciliation does not reveal that it runs. */
-    readonly hiddenUntilMs?: number | undefined;
   } | null;
   /** When the task's `max_completion_time` expires. Set only while the task holds resources. */
   latestEndMs?: number | undefined;

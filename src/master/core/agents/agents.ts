@@ -113,7 +113,6 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     confines: call.confines ?? false,
     hasDiskPressure: call.hasDiskPressure ?? false,
     isLastResort: false,
-    killsLostUntilMs: -Infinity,
     rejectsTasks: false,
     hasAllTasks: call.type === 'REREGISTER_AGENT' && call.hasAllTasks === true,
     registeredMs: state.nowMs,

@@ -106,7 +106,7 @@ export function newFramework(
     tasks: new TaskTable(state.hashSeed),
     unreachableTasks: new Map(),
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
-    losses: { accepts: 0, reported: new Map(), returned: new Set() },
+    losses: { accepts: 0, reported: new Map(), returned: new Set(), killDeadlines: new Map() },
     executors: new Set(),
     keptMessages: { messages: [], bytes: 0, hasOverflowed: false },
     offers: new FrameworkOffers(),

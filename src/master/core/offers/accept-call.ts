@@ -3,7 +3,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { MasterEffect } from '../events.js';
 import { acceptOptimistic } from '../optimistic/accepts.js';
 import type { Framework, MasterState } from '../state.js';
-import { noteLaunch } from '../tasks/lost-tasks.js';
+import { awaitsId, noteLaunch } from '../tasks/lost-tasks.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import { upgradeOperation, validateOffers } from '../validation/index.js';
 import { mergeOffers, performAccept, refuseAll, tasksOf } from './accept.js';
@@ -19,7 +19,7 @@ export function acceptOffers(
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
   const tasks = call.operations.flatMap(tasksOf);
   const revealed = tasks.length > 0 ? noteLaunch(state, framework, tasks, effects) : [];
-  dispatchAccept(state, framework, call, effects);
+  dispatchAccept(state, framework, call, awaitsId(state, framework, tasks), effects);
   repeatStarts(state, revealed, effects);
 }
 
@@ -27,6 +27,7 @@ function dispatchAccept(
   state: MasterState,
   framework: Framework,
   call: MessageOf<'ACCEPT'>,
+  mustWait: boolean,
   effects: MasterEffect[],
 ): void {
   const gang = gangOf(state, call.offerIds);
@@ -42,6 +43,6 @@ function dispatchAccept(
   if (refusal !== null) return refuseAll(state, framework, call, refusal, effects);
 
   const offers = call.offerIds.map((id) => findAcceptable(state, id)!);
-  if (offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers, effects);
+  if (mustWait || offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers, effects);
   else performAccept(state, mergeOffers(state, framework, offers), offers[0]!, call, effects);
 }

@@ -14,7 +14,6 @@ import { toFramework } from '../send.js';
 import type { Agent, Framework, Gang, MasterState, Offer } from '../state.js';
 import { sendInverseOffers } from './inverse-offers.js';
 import { offerMessages } from './offer-message.js';
-import { skipWhileKilling } from '../tasks/lost-tasks.js';
 import { addExclusive } from './offer-table.js';
 import { rescindOffer, rescindOptimistically } from './offers.js';
 import { watchSilence } from './silence.js';
@@ -149,10 +148,9 @@ function canSend(
 ): boolean {
   if (receiver === null || agent === undefined || hasMaxExecutors(state, agent)) return false;
 
-  // Skip an agent that misses pings or kills lost tasks, unless the scheduler has planned this offer.
-  if ((agent.pingTimeouts > 0 || state.nowMs < agent.killsLostUntilMs) && rows.planned(row) === undefined) {
-    const offer = { ...receiver, agent };
-    if ((agent.pingTimeouts > 0 && skipIfSilent(state, offer)) || skipWhileKilling(state, offer)) return false;
+  // Skip an agent that misses pings, unless the scheduler has planned this offer: it has already checked that.
+  if (agent.pingTimeouts > 0 && rows.planned(row) === undefined && skipIfSilent(state, { ...receiver, agent })) {
+    return false;
   }
 
   // Make no new offers on an agent while an ACCEPT of an optimistic offer is waiting there. That ACCEPT waits until the

@@ -3,6 +3,9 @@
  * they need may also be in another framework's exclusive offer, which takes precedence. In that case the ACCEPT waits
  * until the exclusive offer is answered or becomes optimistic, for `EXCLUSIVE_MS` at most. Within the same time, it
  * also waits for the tasks that have taken its resources (paused-launches.ts), but only with the parts that need them.
+ *
+ * A retry waits in the same way for the id of a lost task that the master is killing, whatever its offers are. A refusal
+ * would use up the framework's retries within a second.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
@@ -18,7 +21,8 @@ import { discardOffer, rescindOptimistically } from '../offers/offers.js';
 import { reoffer } from '../offers/reoffer.js';
 import { warn } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
-import { forgetFormerTasks } from '../tasks/lost-tasks.js';
+import { awaitsId, idAwaitedUntilMs, reuseIds } from '../tasks/lost-tasks.js';
+import { repeatStarts } from '../tasks/reconcile.js';
 import { armOptimistic } from './exclusivity.js';
 import { explainMisfits, type Fit, fitOperations, type Free, type Misfit } from './fit.js';
 import { availableOn, excessOverQuota, obtainable, offeredUnderQuota } from './overlaps.js';
@@ -45,7 +49,8 @@ export function acceptOptimistic(
   effects: MasterEffect[],
 ): void {
   const { optimistic, nowMs } = state;
-  const offer = { ...offers.find(({ isOptimistic }) => isOptimistic)!, resources: resourcesIn(offers) };
+  const first = offers.find(({ isOptimistic }) => isOptimistic) ?? offers[0]!;
+  const offer = { ...first, rows: null, isOptimistic: true, resources: resourcesIn(offers) };
   const { framework, agent } = offer;
   const open = offers.filter(({ id }) => findOffer(state, id) !== undefined);
   for (const one of open) discardOffer(state, one);
@@ -53,10 +58,11 @@ export function acceptOptimistic(
   framework.counters.offersAccepted += open.length;
   optimistic.changedAgents.add(agent);
 
+  const waits = tasksIn(call).map(({ taskId }) => idAwaitedUntilMs(state, framework, taskId));
   const accept: WaitingAccept<Offer> = {
     call,
     offer,
-    untilMs: nowMs + EXCLUSIVE_MS,
+    untilMs: waits.reduce((last, untilMs) => Math.max(last, untilMs), nowMs + EXCLUSIVE_MS),
     awaitsOffers: false,
     awaitsTasks: false,
     held: Resources.EMPTY,
@@ -134,7 +140,8 @@ function performOrWait(
   }
 
   // A call that has waited for tasks gives way to a plan that has come meanwhile: it gets nothing more of the agent.
-  const mayAwaitTasks = state.settings.toleratesPauses && !isSpokenFor(state, agent);
+  const mayAwaitTasks =
+    (state.settings.toleratesPauses && !isSpokenFor(state, agent)) || awaitsId(state, framework, tasksIn(call));
   const now = freeNow(state, offer);
   const givesWay = accept.awaitsTasks && !mayAwaitTasks;
   const free = givesWay ? { ...now, onAgent: intersection(now.onAgent, held) } : now;
@@ -143,7 +150,11 @@ function performOrWait(
   if (fit.misfits.length > 0 && nowMs < untilMs && !givesWay) {
     const afterOffers = freeAtBest(state, offer);
     const forOffers = fittingInto(state, accept, fit, afterOffers);
-    const afterTasks = (): Free => ({ ...afterOffers, onAgent: afterOffers.onAgent.plus(usedByOthers(state, offer)) });
+    const afterTasks = (): Free => ({
+      ...afterOffers,
+      onAgent: afterOffers.onAgent.plus(usedByOthers(state, offer)),
+      hasAllIds: true,
+    });
     const hopeful = mayAwaitTasks ? fittingInto(state, accept, fit, afterTasks()) : forOffers;
     accept.awaitsOffers = forOffers.length > 0;
     accept.awaitsTasks ||= hopeful.length > forOffers.length;
@@ -276,9 +287,10 @@ function performFit(
   allocator.preemption.hold(offer, agent.id, available);
   const acceptance = newAcceptance(state, [offer], available);
   if (isRestated === true) acceptance.launches = null;
-  // While the call waited, a lost task may have ended, and freed its id for one of these tasks.
-  forgetFormerTasks(offer.framework, operations.flatMap(tasksOf));
+  // While the call waited, a lost task with the id of one of these may have left, or have outlived its kill.
+  const revealed = reuseIds(state, offer.framework, operations.flatMap(tasksOf));
   performAccept(state, acceptance, offer, { ...call, operations }, effects);
+  repeatStarts(state, revealed, effects);
 
   // `performAccept` saw only `available`, so its filter misses the declined resources that have gone to others.
   if (rest.contains(declined)) return;

@@ -1,6 +1,7 @@
 /**
  * Decides which tasks of an ACCEPT of optimistic or rescinded offers fit. A task must fit into the named offers, into
- * what is free, and into its role's quota. Named offers may overlap, but what they share is free only once.
+ * what is free, and into its role's quota, and no ending task may have its id. Named offers may overlap, but what they
+ * share is free only once.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
@@ -17,6 +18,7 @@ import { readOperation } from '../operations/resource-operations.js';
 import type { MasterState, Offer } from '../state.js';
 import { DryRun, type Launch } from '../tasks/dry-run.js';
 import { executorOf } from '../tasks/executors.js';
+import { awaitsId, idAwaitedUntilMs } from '../tasks/lost-tasks.js';
 import { usedOnAgent } from '../usage.js';
 import { validateOperationForm, validateOperationId } from '../validation/index.js';
 import { excessOverQuota } from './overlaps.js';
@@ -26,6 +28,8 @@ export interface Free {
   readonly onAgent: Resources;
   /** The exclusive offers that do not count against quotas. */
   readonly returned: readonly OpenOffers[];
+  /** Whether the ids of lost tasks that are ending count as free. */
+  readonly hasAllIds?: true;
 }
 
 /** A part of an ACCEPT that does not fit: a task, a task group, or the whole call. */
@@ -58,7 +62,8 @@ export function fitOperations(state: MasterState, offer: Offer, given: readonly 
     const total = needed.plus(cost.nonShared());
     const missing = cost.minus(free.onAgent.minus(needed));
     const excess = excessOverQuota(state, offer.role, governed(total), free.returned);
-    const fits = missing.isEmpty && excess.size === 0;
+    const lacksId = free.hasAllIds !== true && awaitsId(state, offer.framework, operations.flatMap(tasksOf));
+    const fits = missing.isEmpty && excess.size === 0 && !lacksId;
 
     if (fits) needed = total;
     else misfits.push({ position, operations, cost, missing, excess });
@@ -71,7 +76,7 @@ export function fitOperations(state: MasterState, offer: Offer, given: readonly 
     return { operations, needed, misfits };
   }
 
-  const run = new DryRun(state, offer, offer.resources);
+  const run = new DryRun(state, offer, offer.resources, (id) => idAwaitedUntilMs(state, offer.framework, id) > 0);
   function keeps(operation: OperationMessage, launch: Launch): boolean {
     position++;
     if (launch.refusal !== null) return true;
@@ -133,6 +138,7 @@ export function explainMisfits({ id, agent, role }: Offer): (misfit: Misfit) => 
   const offered = resourcesIn(agent.offers);
 
   return ({ cost, missing, excess }) => {
+    if (missing.isEmpty && excess.size === 0) return 'A lost task with the same ID has returned, and has not left yet';
     if (missing.isEmpty) return `Quotas leave role '${role}' too little ${[...excess.keys()].join(' and ')}`;
 
     const lost = `Offer ${id} has lost ${missing.toString()} to`;

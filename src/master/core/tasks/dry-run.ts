@@ -22,17 +22,18 @@ export class DryRun {
   private readonly executors = new Map<ExecutorId, ExecutorInfo>();
   private readonly context: TaskGroupContext;
 
-  /** `left` starts as the resources of the accepted offers. */
+  /** `left` starts as the resources of the accepted offers. `isFreed` accepts the ids that are taken only for now. */
   constructor(
     private readonly state: MasterState,
     private readonly to: Pick<Offer, 'framework' | 'agent' | 'role'>,
     private left: Resources,
+    isFreed: (id: TaskId) => boolean = () => false,
   ) {
     const real = contextOf(to);
     this.context = {
       ...real,
       executor: (id) => real.executor(id) ?? this.executors.get(id),
-      hasTask: (id) => real.hasTask(id) || this.taskIds.has(id),
+      hasTask: (id) => (real.hasTask(id) && !isFreed(id)) || this.taskIds.has(id),
     };
   }
 

@@ -7,27 +7,17 @@ import type { Acceptance } from '../offers/acceptance.js';
 import { auditFrameworkDenial, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { toResources, validateResourceList } from '../validation/resources.js';
-import { isIdFreeSoon } from './lost-tasks.js';
-import { countTerminated, lossState, masterStatus, type StatusDetail } from './master-statuses.js';
+import { countTerminated, masterStatus, type StatusDetail } from './master-statuses.js';
 
-/**
- * Rejects a task before its launch: sends a status update to the framework, and updates the metrics. `group` has all
- * tasks that are rejected together.
- */
+/** Rejects a task before its launch: sends a status update to the framework, and updates the metrics. */
 export function refuseTask(
   state: MasterState,
   framework: Framework,
-  given: StatusDetail,
+  detail: StatusDetail,
   effects: MasterEffect[],
-  group: readonly Pick<TaskInfo, 'taskId'>[] = [given],
 ): void {
-  let detail = given;
-  if (given.reason === 'REASON_TASK_UNAUTHORIZED' || given.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
-    auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: given.taskId, reason: given.message }, effects);
-  } else if (given.state === 'TASK_ERROR' && group.some(({ taskId }) => isIdFreeSoon(state, framework, taskId))) {
-    // Frameworks give up after TASK_ERROR, but a later attempt will succeed.
-    const message = 'A lost task with the same ID has returned, and is still being killed';
-    detail = { ...given, state: lossState(framework, 'TASK_DROPPED'), message };
+  if (detail.reason === 'REASON_TASK_UNAUTHORIZED' || detail.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
+    auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: detail.taskId, reason: detail.message }, effects);
   }
 
   countTerminated(state, framework, detail.state);

@@ -5,7 +5,7 @@ import { toAgent } from '../send.js';
 import type { Task } from '../state.js';
 
 export function killTask(task: Task, policy: KillPolicy | undefined, effects: MasterEffect[]): void {
-  task.kill = { policy, hiddenUntilMs: task.kill?.hiddenUntilMs };
+  task.kill = { policy };
   sendKill(task, effects);
 }
 

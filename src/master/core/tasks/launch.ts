@@ -148,7 +148,7 @@ export function launchGroup(
   if (refusal !== null) {
     const reason = forbidden === null ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_GROUP_UNAUTHORIZED';
     for (const { taskId, agentId } of tasks) {
-      refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects, tasks);
+      refuseTask(state, framework, { taskId, agentId, state: 'TASK_ERROR', reason, message: refusal }, effects);
     }
     countFailedLaunch(state, acceptance, tasks, executorInfo);
     return;

@@ -7,25 +7,22 @@
  * no further status but a **result**: TASK_FINISHED, or TASK_FAILED while it has launched nothing. Only a framework that
  * reconciles, or retries with the same id, learns that the task runs again; it then gets all statuses. It does not learn
  * that of a task that the master is killing, unless the task outlives the kill: then only the framework can decide to
- * shut the executor down.
+ * shut the executor down. A retry with the id of a task that is being killed waits for its end (../optimistic/accepts.ts).
  */
 import type { TaskInfo, TaskState, TaskStatus } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { evictOldest } from '../history.js';
 import { info, toFramework } from '../send.js';
-import type { Framework, MasterState, Offer, Task } from '../state.js';
+import type { Framework, MasterState, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
-import { sendKill } from './kill.js';
+import { killTask } from './kill.js';
 
 /** How many lost tasks of a framework the master recognizes if they return. An entry takes about 100 bytes. */
 const MAX_REPORTED_LOSSES = 100_000;
 
 /** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
 const KILL_TIMEOUT_MS = 60_000;
-
-/** How long `skipWhileKilling` keeps an agent back before it checks again. An executor can exit meanwhile. */
-const SKIP_MS = 1000;
 
 /** Takes the place of the number of accepts in the report of a task that the framework has killed. It equals none. */
 const KILLED = -1;
@@ -69,8 +66,25 @@ export function noteKill({ losses }: Framework, taskId: TaskId): void {
   if (losses.reported.has(taskId)) losses.reported.set(taskId, KILLED);
 }
 
+/** Call it for each task that leaves its agent. */
+export function noteRemoval({ optimistic }: MasterState, task: Task): void {
+  const { losses, offerState } = task.framework;
+  if (losses.returned.size + losses.killDeadlines.size + offerState.accepts.size === 0) return;
+
+  losses.returned.delete(task);
+  losses.killDeadlines.delete(task);
+  const retry = offerState.acceptOfTask.get(task.id);
+  if (retry !== undefined) optimistic.changedAgents.add(retry.offer.agent);
+}
+
+/** Until when the master expects a task to leave. One that has ended only waits for an acknowledgement. */
+function leavesByMs({ nowMs }: MasterState, task: Task): number {
+  if (hasReleasedResources(task.state)) return nowMs + KILL_TIMEOUT_MS;
+  return task.framework.losses.killDeadlines.get(task) ?? 0;
+}
+
 function isEnding(state: MasterState, task: Task): boolean {
-  return hasReleasedResources(task.state) || state.nowMs < (task.kill?.hiddenUntilMs ?? 0);
+  return state.nowMs < leavesByMs(state, task);
 }
 
 /** Call it before a reconciliation of the task is answered. */
@@ -78,31 +92,19 @@ export function noteReconciled(state: MasterState, task: Task): void {
   if (!isEnding(state, task)) task.framework.losses.reported.delete(task.id);
 }
 
-/** Whether a lost task has returned, and keeps its id only until it has ended without a result. */
-export function isIdFreeSoon(state: MasterState, { losses, tasks }: Framework, taskId: TaskId): boolean {
-  const task = losses.reported.has(taskId) ? tasks.get(taskId) : undefined;
-  return task !== undefined && isEnding(state, task) && task.state !== 'TASK_FINISHED';
+/** Until when a launch may wait for an id, because a lost task that has returned with it is ending; else 0. */
+export function idAwaitedUntilMs(state: MasterState, { losses, tasks }: Framework, taskId: TaskId): number {
+  const task = losses.reported.size > 0 && losses.reported.has(taskId) ? tasks.get(taskId) : undefined;
+  return task !== undefined && task.state !== 'TASK_FINISHED' && isEnding(state, task) ? leavesByMs(state, task) : 0;
 }
 
-/**
- * Keeps an agent from a framework while lost tasks of that framework are being killed there, and returns whether it has
- * done so. A framework that waits for this agent would use up its retries while the ids of those tasks are taken.
- */
-export function skipWhileKilling(state: MasterState, offer: Pick<Offer, 'framework' | 'agent' | 'role'>): boolean {
-  const { framework, agent, role } = offer;
-  if (![...agent.tasks].some((task) => task.framework === framework && isIdFreeSoon(state, framework, task.id)))
-    return false;
-
-  const { steering } = state.allocator;
-  steering.skip(steering.clientOf(framework.id, role), agent.id, agent.total, state.nowMs + SKIP_MS);
-  return true;
+export function awaitsId(state: MasterState, framework: Framework, tasks: readonly TaskInfo[]): boolean {
+  return (
+    framework.losses.reported.size > 0 && tasks.some(({ taskId }) => idAwaitedUntilMs(state, framework, taskId) > 0)
+  );
 }
 
-/**
- * Call it when a framework launches tasks. They may have the ids of lost tasks. The master refuses an id that is still
- * in use, so the former task is then no duplicate, and its kill still counts. Returns the former tasks that run on,
- * whose states the framework must get after the refusals.
- */
+/** Call it when a framework launches tasks. Returns the result of `reuseIds`. */
 export function noteLaunch(
   state: MasterState,
   framework: Framework,
@@ -113,35 +115,36 @@ export function noteLaunch(
   losses.accepts++;
   if (losses.reported.size === 0 && losses.returned.size === 0) return [];
 
-  forgetFormerTasks(framework, tasks);
-  const revealed: Task[] = [];
-  for (const { taskId } of tasks) {
-    const back = framework.tasks.get(taskId);
-    if (back === undefined) continue;
-
-    losses.returned.delete(back);
-    if (!isEnding(state, back) && losses.reported.delete(taskId)) revealed.push(back);
-  }
-
+  const revealed = reuseIds(state, framework, tasks);
   for (const task of losses.returned) if (!hasReleasedResources(task.state)) killDuplicate(state, task, effects);
   losses.returned.clear();
   return revealed;
 }
 
-/** Forgets the losses of absent tasks whose ids are launched again, so that no status with these ids is withheld. */
-export function forgetFormerTasks(framework: Framework, tasks: readonly TaskInfo[]): void {
-  const { reported } = framework.losses;
-  for (const { taskId } of reported.size === 0 ? [] : tasks) {
-    const awaitsKill = framework.unreachableTasks.has(taskId) && reported.get(taskId) === KILLED;
-    if (!awaitsKill && !framework.tasks.has(taskId)) reported.delete(taskId);
+/**
+ * Forgets the losses whose ids are launched again, so that no status with these ids is withheld. The master refuses an id
+ * that is still in use, so the former task is then no duplicate, and its kill still counts. Returns the former tasks that
+ * run on, whose states the framework must get after the refusals.
+ */
+export function reuseIds(state: MasterState, framework: Framework, tasks: readonly TaskInfo[]): Task[] {
+  const { reported, returned } = framework.losses;
+  const revealed: Task[] = [];
+  for (const { taskId } of tasks) {
+    const back = framework.tasks.get(taskId);
+    if (back === undefined) {
+      const awaitsKill = framework.unreachableTasks.has(taskId) && reported.get(taskId) === KILLED;
+      if (!awaitsKill) reported.delete(taskId);
+    } else {
+      returned.delete(back);
+      if (!isEnding(state, back) && reported.delete(taskId)) revealed.push(back);
+    }
   }
+  return revealed;
 }
 
 function killDuplicate(state: MasterState, task: Task, effects: MasterEffect[]): void {
   info(effects, 'killing a task that was reported as lost', { framework: task.framework.id, task: task.id });
   const graceMs = task.extras.killPolicy?.gracePeriodMs ?? 0;
-  const hiddenUntilMs = state.nowMs + graceMs + KILL_TIMEOUT_MS;
-  task.kill = { policy: undefined, hiddenUntilMs };
-  if (task.agent !== null) task.agent.killsLostUntilMs = Math.max(task.agent.killsLostUntilMs, hiddenUntilMs);
-  sendKill(task, effects);
+  task.framework.losses.killDeadlines.set(task, state.nowMs + graceMs + KILL_TIMEOUT_MS);
+  killTask(task, undefined, effects);
 }

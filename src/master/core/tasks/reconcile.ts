@@ -58,7 +58,17 @@ export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects:
 function answerOf(state: MasterState, task: Task): TaskStatus {
   noteReconciled(state, task);
   const latest = forwardedState(task);
-  return repeatedStatus(state, task, isWithheld(task.framework, task.id, latest) ? 'TASK_LOST' : latest, LATEST);
+  if (!isWithheld(task.framework, task.id, latest)) return repeatedStatus(state, task, latest, LATEST);
+  return statusOfWaiting(state, task.framework, task.id) ?? repeatedStatus(state, task, 'TASK_LOST', LATEST);
+}
+
+/** Null unless the task is part of an ACCEPT that waits. */
+function statusOfWaiting(state: MasterState, { offerState }: Framework, taskId: TaskId): TaskStatus | null {
+  const agentId = offerState.acceptOfTask.get(taskId)?.offer.agentId;
+  if (agentId === undefined) return null;
+
+  const message = 'Reconciliation: Task waits for its ID or for the resources of its offer';
+  return masterStatus(state, { taskId, agentId, state: 'TASK_STAGING', reason: REASON, message });
 }
 
 /** The status with which to answer the reconciliation of one task; null if the master cannot tell its state yet. */
@@ -71,11 +81,8 @@ function statusOf(
   const task = frameworkOfTask(framework, taskId).tasks.get(taskId);
   if (task !== undefined) return answerOf(state, task);
 
-  const waitsOn = framework.offerState.acceptOfTask.get(taskId)?.offer.agentId;
-  if (waitsOn !== undefined) {
-    const message = 'Reconciliation: Task waits for the resources of its offer';
-    return masterStatus(state, { taskId, agentId: waitsOn, state: 'TASK_STAGING', reason: REASON, message });
-  }
+  const waiting = statusOfWaiting(state, framework, taskId);
+  if (waiting !== null) return waiting;
 
   const detail = detailOfUnknown(state, framework, taskId, agentId);
   return detail === null ? null : masterStatus(state, detail);

@@ -19,6 +19,7 @@ import { noteTask } from '../flow/responses.js';
 import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
 import { reofferAfter } from '../offers/reoffer.js';
+import { noteRemoval } from './lost-tasks.js';
 import { countTerminated } from './master-statuses.js';
 import { clearUpdateUuid } from './update-uuid.js';
 import { toResources } from '../validation/resources.js';
@@ -251,8 +252,7 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
     if (agent !== null) countUse(state, task, -1);
   }
   if (framework.tasks.delete(task.id)) framework.counters.live[task.state]--;
-  const { returned } = framework.losses;
-  if (returned.size > 0) returned.delete(task);
+  noteRemoval(state, task);
   if (
     agent?.tasks.delete(task) === true &&
     agent.tasks.size === 0 &&

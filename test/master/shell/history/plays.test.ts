@@ -58,9 +58,6 @@ class Play {
     if (this.unended().length === 3) return;
     const id = `t${this.tasks.size}`;
     this.acknowledge();
-    // This agent ignores the kills of lost tasks, so it is offered only after their timeout.
-    const { killsLostUntilMs } = this.world.state.agents.get(this.agent.id)!;
-    if (killsLostUntilMs > this.world.nowMs) this.world.advance(killsLostUntilMs - this.world.nowMs);
     this.framework.send({ type: 'REVIVE' });
     this.world.settle();
     for (const { id: offer } of this.framework.offers()) {
