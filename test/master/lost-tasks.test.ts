@@ -202,6 +202,10 @@ for (const [flow, settings] of Object.entries({ own: {}, Mesos: { adaptiveOffers
       assert.deepEqual([states(), idsRunBy(agent)], [['t TASK_STAGING'], []]);
 
       again.update(framework.id, again.status('t', 'TASK_KILLED'));
+      if (agent === again) {
+        assert.deepEqual(idsRunBy(agent), [], 'the former executor is still exiting');
+        world.advance(1100);
+      }
       assert.deepEqual(idsRunBy(agent), ['t']);
       agent.update(framework.id, agent.status('t', 'TASK_RUNNING'));
       assert.deepEqual(states(), ['t TASK_RUNNING']);

@@ -63,6 +63,7 @@ export function acceptOptimistic(
     call,
     offer,
     untilMs: waits.reduce((last, untilMs) => Math.max(last, untilMs), nowMs + EXCLUSIVE_MS),
+    notBeforeMs: nowMs,
     awaitsOffers: false,
     awaitsTasks: false,
     held: Resources.EMPTY,
@@ -137,6 +138,12 @@ function performOrWait(
   if (agents.get(agent.id) !== agent || !agent.active || !framework.roles.has(role)) {
     refuseAll(state, framework, call, `Offer ${offer.id} is no longer valid`, effects);
     return true;
+  }
+
+  if (nowMs < accept.notBeforeMs) {
+    holdFor(state, accept, intersection(held, availableOn(state, agent)));
+    armOptimistic(state, accept.notBeforeMs, effects);
+    return false;
   }
 
   // A call that has waited for tasks gives way to a plan that has come meanwhile: it gets nothing more of the agent.

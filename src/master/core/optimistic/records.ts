@@ -38,6 +38,8 @@ export interface WaitingAccept<Offer> {
   /** A copy of one accepted offer. Its `resources` are what the started parts have left of all accepted offers. */
   offer: Offer;
   readonly untilMs: number;
+  /** It is not performed earlier, since the executor of a lost task with one of its ids is still exiting. */
+  notBeforeMs: number;
   /** Whether it needs resources that are in exclusive offers. */
   awaitsOffers: boolean;
   /** Whether it has needed resources that tasks use (paused-launches.ts). */

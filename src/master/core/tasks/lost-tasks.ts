@@ -24,6 +24,9 @@ const MAX_REPORTED_LOSSES = 100_000;
 /** How long a task may take to end after the grace period of its kill, before it counts as ignoring the kill. */
 const KILL_TIMEOUT_MS = 60_000;
 
+/** An agent refuses the id of an executor that is exiting, and does not report when that of a command has left. */
+const EXECUTOR_EXIT_MS = 1000;
+
 /** Takes the place of the number of accepts in the report of a task that the framework has killed. It equals none. */
 const KILLED = -1;
 
@@ -67,14 +70,17 @@ export function noteKill({ losses }: Framework, taskId: TaskId): void {
 }
 
 /** Call it for each task that leaves its agent. */
-export function noteRemoval({ optimistic }: MasterState, task: Task): void {
+export function noteRemoval({ optimistic, nowMs }: MasterState, task: Task): void {
   const { losses, offerState } = task.framework;
   if (losses.returned.size + losses.killDeadlines.size + offerState.accepts.size === 0) return;
 
   losses.returned.delete(task);
   losses.killDeadlines.delete(task);
   const retry = offerState.acceptOfTask.get(task.id);
-  if (retry !== undefined) optimistic.changedAgents.add(retry.offer.agent);
+  if (retry === undefined) return;
+
+  if (retry.offer.agent === task.agent) retry.notBeforeMs = nowMs + EXECUTOR_EXIT_MS;
+  optimistic.changedAgents.add(retry.offer.agent);
 }
 
 /** Until when the master expects a task to leave. One that has ended only waits for an acknowledgement. */
