@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskMessage } from '../../src/protocol/messages/task.js';
 import { launched, reregisterAgent, running } from './agent-fixtures.js';
-import { type AgentPeer, asTask, task, World } from './harness.js';
+import { type AgentPeer, asTask, resources, task, World } from './harness.js';
 
 const LOSSES: Record<string, (world: World, agent: AgentPeer) => void> = {
   disconnected(world, agent) {
@@ -16,9 +16,9 @@ const LOSSES: Record<string, (world: World, agent: AgentPeer) => void> = {
   },
 };
 
-function scene(settings = {}) {
+function scene(settings = {}, info = {}) {
   const world = new World(settings);
-  const framework = world.framework();
+  const framework = world.framework(info);
   const agent = world.agent();
   launched(world, framework, agent, 't');
   const frameworks = [world.state.frameworks.get(framework.id)!.info];
@@ -179,8 +179,8 @@ test('a retry that is refused for its id neither kills the lost task nor cancels
   assert.equal(killed.comeBack().takeOne('KILL_TASK').taskId, 't');
 });
 
-function whileKilling(settings = {}) {
-  const play = scene(settings);
+function whileKilling(settings = {}, info = {}) {
+  const play = scene(settings, info);
   LOSSES.disconnected!(play.world, play.agent);
   launched(play.world, play.framework, play.world.agent(), 'other');
   const again = play.comeBack();
@@ -228,6 +228,67 @@ test('a retry that waits for its id keeps its resources, and delays no other tas
 
   again.update(framework.id, again.status('t', 'TASK_KILLED'));
   assert.deepEqual(idsRunBy(agent), ['t']);
+});
+
+test('a retry that waits for its id starts under a quota that it fills', () => {
+  const { world, framework, again, states } = whileKilling({}, { role: 'team' });
+  const hasCpus = (offer) => offer.resources.some(({ name }) => name === 'cpus');
+  // The fixture returns the lost task in the role `*`, so the quota is for the other task and the retry.
+  world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'team', limits: { cpus: 2 } }] });
+  world.agent();
+  world.advance(10_000);
+  const offer = framework.offers().findLast(hasCpus)!;
+  framework.launch(offer, task('t', offer));
+  world.advance(30_000);
+  assert.deepEqual([states(), framework.offers().filter(hasCpus)], [[], []]);
+
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  world.advance(1100);
+  const started = world.state.frameworks.get(framework.id)!.tasks.get(asTask('t'))!;
+  assert.deepEqual([states(), started.state, started.agentId], [[], 'TASK_STAGING', offer.agentId]);
+});
+
+test('a retry that waits for its id meets its stated demand once', () => {
+  const { world, framework, again } = whileKilling();
+  for (const { id } of framework.offers()) framework.send({ type: 'DECLINE', offerIds: [id] });
+  framework.send({ type: 'REVIVE', demand: { '*': [{ resources: { cpus: 1, mem: 64 }, count: 1 }] } });
+  world.advance(10_000);
+  const offer = framework.offers().at(-1)!;
+  framework.launch(offer, task('t', offer));
+  world.advance(30_000);
+
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  world.advance(1100);
+  for (const { id } of framework.offers()) framework.send({ type: 'DECLINE', offerIds: [id] });
+  world.advance(60_000);
+  const started = world.state.frameworks.get(framework.id)!.tasks.get(asTask('t'))!;
+  assert.deepEqual([started.state, started.agentId, framework.offers()], ['TASK_STAGING', offer.agentId, []]);
+});
+
+test('a task group waits as a whole for the id of one of its tasks', () => {
+  const { world, framework, again } = whileKilling();
+  const agent = world.agent('cpus:4;mem:4096;disk:100');
+  world.advance(10_000);
+  const offer = framework.offers().findLast(({ agentId }) => agentId === agent.id)!;
+  const executor = { executorId: 'pod', type: 'DEFAULT', resources: resources('cpus:0.5;mem:32;disk:10') };
+  const taskGroup = { tasks: [task('t', offer), task('sibling', offer)] };
+  framework.accept([offer], [{ type: 'LAUNCH_GROUP', launchGroup: { executor, taskGroup } }]);
+  assert.deepEqual([agent.take('RUN_TASK_GROUP'), framework.statuses()], [[], []]);
+
+  again.update(framework.id, again.status('t', 'TASK_KILLED'));
+  assert.equal(agent.takeOne('RUN_TASK_GROUP').taskGroup.tasks.length, 2);
+});
+
+test('a waiting retry starts if the lost task is cut off again, and that task is killed on its next return', () => {
+  const play = whileKilling();
+  const { world, framework, again, states } = play;
+  const agent = world.agent();
+  retry(play, agent);
+  LOSSES.disconnected!(world, again);
+  assert.deepEqual([states(), idsRunBy(agent)], [[], ['t']]);
+
+  assert.equal(play.comeBack().takeOne('KILL_TASK').taskId, 't');
+  assert.equal(world.state.frameworks.get(framework.id)!.tasks.get(asTask('t'))!.agentId, agent.id);
 });
 
 test('a kill of a retry that waits for its id reaches the retry', () => {

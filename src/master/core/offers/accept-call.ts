@@ -1,7 +1,7 @@
 /** Handles ACCEPT and validates its offers. They must all have the same agent and role, or form one whole gang. */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { MasterEffect } from '../events.js';
-import { acceptOptimistic } from '../optimistic/accepts.js';
+import { acceptOrWait } from '../optimistic/accepts.js';
 import type { Framework, MasterState } from '../state.js';
 import { awaitsId, noteLaunch } from '../tasks/lost-tasks.js';
 import { repeatStarts } from '../tasks/reconcile.js';
@@ -43,6 +43,6 @@ function dispatchAccept(
   if (refusal !== null) return refuseAll(state, framework, call, refusal, effects);
 
   const offers = call.offerIds.map((id) => findAcceptable(state, id)!);
-  if (mustWait || offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers, effects);
+  if (mustWait || offers.some(({ isOptimistic }) => isOptimistic)) acceptOrWait(state, call, offers, effects);
   else performAccept(state, mergeOffers(state, framework, offers), offers[0]!, call, effects);
 }

@@ -38,11 +38,11 @@ export type CallHandler = (
 ) => void;
 
 /**
- * Performs an ACCEPT of optimistic or rescinded offers, or lets it wait. It is tried before the calls that already
- * wait, which could otherwise take the resources of its exclusive offers.
+ * Performs an ACCEPT whose resources or task ids may be taken, or lets it wait. It is tried before the calls that
+ * already wait, which could otherwise take the resources of its exclusive offers.
  * REQUIRES: the offers have passed `validateOffers`.
  */
-export function acceptOptimistic(
+export function acceptOrWait(
   state: MasterState,
   call: MessageOf<'ACCEPT'>,
   offers: readonly Offer[],
