@@ -35,7 +35,7 @@ interface Peer {
 }
 
 export const CPUS = availableParallelism();
-const DASK = '2026.11.0';
+const DASK = '2027.1.0';
 const CALIBRATION = 200_000_000;
 
 async function timeOf(act: () => Promise<unknown>): Promise<number> {
