@@ -1,10 +1,10 @@
 /** What happens when a job or one of its runs has ended: it is recorded and notified, and its followers start. */
-import { checkSoon, followersOf, hasNews, isRecurring, passResult } from './after.js';
+import { checkSoon, followersOf, isRecurring, passResult } from './after.js';
 import type { ControllerEffects } from './events.js';
 import { removeJob, startIfDue } from './lifecycle.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
-import { announceRun, waitAgain } from './runs.js';
+import { waitIfOvertaken } from './runs.js';
 import { changeRun } from './schedule.js';
 import { amend, type ControllerState, isBetweenRuns, isIdle, type Job, timeOfDayMs } from './state.js';
 import { failureIn } from './view.js';
@@ -26,15 +26,11 @@ export function handleEnds(state: ControllerState, effects: ControllerEffects): 
     recordEnd(state, job);
     for (const follower of followersOf(state, job)) checkSoon(state, follower);
     for (const follower of passResult(state, job)) startIfDue(state, follower, effects);
-    const { spec, stopped } = job.stored;
+    const { spec } = job.stored;
     if (isService(spec) || spec.schedule !== undefined) continue;
     state.ended.delete(job);
     state.ended.add(job);
-    if (stopped === true || !hasNews(job)) continue;
-    // A predecessor has begun a run while this job was running.
-    waitAgain(state, job);
-    announceRun(state, job, 'run');
-    startIfDue(state, job, effects);
+    if (waitIfOvertaken(state, job)) startIfDue(state, job, effects);
   }
   removeOldest(state);
 }

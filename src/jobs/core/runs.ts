@@ -1,6 +1,6 @@
 /** The beginning of a run of a job: its instances start afresh, and its followers wait for its new result. */
 import { ownValue } from '../../base/fields.js';
-import { allUsed, followersOf, hasNewSet, isRecurring, obstacleFor } from './after.js';
+import { allUsed, followersOf, hasNews, hasNewSet, isRecurring, obstacleFor } from './after.js';
 import { stopTask } from './health.js';
 import { removeInstance } from './instances.js';
 import { notify } from './notify.js';
@@ -70,8 +70,17 @@ function discardSet(state: ControllerState, job: Job, predecessor: string): void
   notify(state, job, 'skipped', message);
 }
 
+/** Makes a batch job that has ended wait again, if a predecessor began a run while it ran. Returns whether it waits. */
+export function waitIfOvertaken(state: ControllerState, job: Job): boolean {
+  if (job.stored.stopped === true || !isIdle(job) || !hasNews(job)) return false;
+
+  waitAgain(state, job);
+  announceRun(state, job, 'run');
+  return true;
+}
+
 /** REQUIRES: the follower has ended, or has launched no task. */
-export function waitAgain(state: ControllerState, job: Job): void {
+function waitAgain(state: ControllerState, job: Job): void {
   resetInstances(state, job);
   setHeld(state, job, true);
 }

@@ -51,14 +51,17 @@ const plays = fc.record({
   ),
   backupAt: fc.nat(6),
   afterOnce: fc.boolean(),
+  condition: fc.constantFrom('succeeded', 'ended', 'started'),
+  followerMs: fc.constantFrom(50, 6000),
 });
 type Play = typeof plays extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** A failover loses nothing, so it is the reference for a restore. */
-function outcomeOf({ spec, steps, backupAt, afterOnce }: Play, fault: 'failover' | 'restore') {
+function outcomeOf(play: Play, fault: 'failover' | 'restore') {
+  const { spec, steps, backupAt, afterOnce, condition = 'succeeded', followerMs = 50 } = play;
   const on = cluster();
   on.apply(spec);
-  on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' }, afterOnce, labels: ends('finish', 50) });
+  on.apply({ ...WORK, name: 'next', after: { work: condition }, afterOnce, labels: ends('finish', followerMs) });
 
   let restore = on.backUp();
   for (const [at, step] of steps.entries()) {
@@ -89,10 +92,26 @@ test('an index that was requeued while it ran does not get its retries back by a
   assert.deepEqual(outcomeOf(play, 'restore'), outcomeOf(play, 'failover'));
 });
 
-test('a follower waits again for a job that was requeued since the backup, and has not launched yet', () => {
-  const steps = [{ type: 'HOLD', name: 'work' }, 9100, { type: 'REQUEUE', name: 'work' }] satisfies Play['steps'];
-  const { results } = outcomeOf({ spec: WORK, steps, backupAt: 0, afterOnce: false }, 'restore');
-  assert.deepEqual(results, ['WAITING 0', 'WAITING 0']);
+for (const condition of ['succeeded', 'started'] as const) {
+  test(`a follower waits again until a job has ${condition} that was requeued, and has not launched yet`, () => {
+    const steps = [{ type: 'HOLD', name: 'work' }, 9100, { type: 'REQUEUE', name: 'work' }, 1300] as Play['steps'];
+    for (const backupAt of [0, 2, 3]) {
+      const { results } = outcomeOf({ spec: WORK, steps, backupAt, afterOnce: false, condition }, 'restore');
+      assert.deepEqual(results, ['WAITING 0', 'WAITING 0'], `backup before step ${backupAt}`);
+    }
+  });
+}
+
+test('a follower that its predecessor has overtaken runs once more after a restore', () => {
+  const stop = { type: 'STOP', name: 'work', ifActive: true } as const;
+  const runsAtBackup = { steps: [stop, { type: 'RETRY', name: 'work' }], backupAt: 0, condition: 'started' };
+  const steps = [stop, { type: 'REQUEUE', name: 'work' }, 4700];
+  const runsAtRestore = { steps, backupAt: 1, condition: 'ended', followerMs: 6000 };
+
+  for (const play of [runsAtBackup, runsAtRestore]) {
+    const { launched } = outcomeOf({ spec: WORK, afterOnce: false, ...play } as Play, 'restore');
+    assert.equal(launched, 'next.0,next.0,work.0,work.0', play.condition);
+  }
 });
 
 for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {

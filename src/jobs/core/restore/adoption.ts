@@ -36,7 +36,14 @@ import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { reviewVolumes } from '../volumes/review.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
-import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
+import {
+  addLostJobs,
+  attemptsOf,
+  attemptsOfRun,
+  beginLatestRun,
+  noteIfOvertaken,
+  predecessorsFirst,
+} from './catch-up.js';
 import { type Attempt, attemptsIn } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
 import { isOfService, widenLost } from './lost-jobs.js';
@@ -180,6 +187,7 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
 
     growForVolume(state, findings, job, found);
     prepareLaunch(state, job, attemptsIn(task).at(-1)!);
+    noteIfOvertaken(state, findings, job, sequenceIn(task.id));
     if (!isService(spec) && runsSpec(spec, task.extras.labels) === false) amend(state, job, { message: RUNS_LATER });
 
     adoptTask(state, job, found, isCurrent ? revision : OTHER_REVISION, effects);

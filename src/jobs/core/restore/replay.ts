@@ -15,7 +15,7 @@ import { newTask, removeInstance, setPhase } from '../instances.js';
 import { layoutOf } from '../layout.js';
 import { stopJob } from '../lifecycle.js';
 import { isBatch, isLost, isService } from '../policies.js';
-import { announceRun } from '../runs.js';
+import { announceRun, waitIfOvertaken } from '../runs.js';
 import { changeRun, passDueTimes, reopenRun, startRun } from '../schedule.js';
 import { changeOrderOf, launchOrderOf } from '../sequence.js';
 import {
@@ -124,6 +124,7 @@ function noteGangLaunched(state: ControllerState, job: Job, attempt: Attempt): v
 
 /** Brings a job into the state in which it has launched this task. REQUIRES: its index has had no later one. */
 export function prepareLaunch(state: ControllerState, job: Job, attempt: Attempt): void {
+  if (isBatch(job.stored.spec)) waitIfOvertaken(state, job);
   noteJobStarted(state, job, attempt);
   if (isService(job.stored.spec)) return;
 
