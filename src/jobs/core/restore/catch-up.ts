@@ -42,7 +42,7 @@ function lastResetOf(state: ControllerState, { evidence }: Findings, { stored }:
 }
 
 function lastLaunchOf(state: ControllerState, { instances }: Job): number {
-  return instances.values().reduce((last, instance) => Math.max(last, launchOrderOf(state, instance)), 0);
+  return [...instances.values()].reduce((last, instance) => Math.max(last, launchOrderOf(state, instance)), 0);
 }
 
 /** A follower runs again after each new result, so its tasks from before this sequence number have used former ones. */
