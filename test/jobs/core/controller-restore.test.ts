@@ -186,6 +186,19 @@ test('a service that was resumed after the backup keeps running', () => {
   assert.equal(on.job().state, 'RUNNING');
 });
 
+test('a service that a restore has started again keeps running, although the next backup has it stopped', () => {
+  const on = running(WEB);
+  const beforeStop = on.backUp();
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(SETTLE_MS);
+  const afterStop = on.backUp();
+  beforeStop();
+  on.advance(SETTLE_MS);
+
+  assertUndisturbed(on, afterStop);
+  assert.equal(on.job().state, 'RUNNING');
+});
+
 test('an index that runs is not started again, and its result counts', () => {
   const on = running({ name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 200_000) }, 0);
   const restore = on.backUp();

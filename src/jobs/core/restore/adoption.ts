@@ -68,14 +68,6 @@ function usesOwnVolume({ stored: { volumes = [] } }: Job, { task, index }: Found
   return own === undefined || used.length === 0 ? null : used.includes(idOf(own));
 }
 
-/** A task from before a stop is killed. A task with a later version shows that the stop in the backup was revoked. */
-function isStoppedService(findings: Findings, { stored, instances }: Job, { task, index }: FoundTask): boolean {
-  if (stored.stopped !== true && instances.get(index)?.isCancelled !== true) return false;
-
-  const { jobId, version } = stampIn(task.extras.labels);
-  return isChangedSince(findings, stored) || (jobId === stored.id && version <= stored.version);
-}
-
 function verdictOfService(findings: Findings, job: Job, found: FoundTask): Verdict {
   const { task, index, isKnown } = found;
   const { spec } = job.stored;
@@ -123,7 +115,7 @@ function verdictOn(state: ControllerState, findings: Findings, job: Job, found: 
   const { spec, outdatedVolumes = [] } = job.stored;
   const { task, role } = found;
   if (role !== roleOf(job) || !mayAdopt(state, found)) return 'leave';
-  if (isService(spec) && isStoppedService(findings, job, found)) return 'reject';
+  if (isService(spec) && isStoppedSince(state, job, found.index, sequenceIn(task.id))) return 'reject';
 
   // The task on another volume runs on until a user has chosen between the two.
   if (usesOwnVolume(job, found) === false) {
