@@ -10,7 +10,7 @@
  * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
  * 6. What a job of its name does not take stays as it is, and the job names it.
  *
- * Sequence numbers say what is later (../sequence.ts). Stamps decide about the tasks of services (task-stamp.ts).
+ * Sequence numbers say what is later (../sequence.ts). Stamps give the versions of services (task-stamp.ts).
  * Volumes have their own laws (../volumes/review.ts).
  *
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
