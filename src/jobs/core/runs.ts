@@ -1,10 +1,11 @@
 /** The beginning of a run of a job: its instances start afresh, and its followers wait for its new result. */
 import { ownValue } from '../../base/fields.js';
-import { allUsed, followersOf, hasNews, hasNewSet, isRecurring, obstacleFor } from './after.js';
+import { allUsed, followersOf, hasNews, hasNewSet, isRecurring, obstacleFor, predecessorsOf } from './after.js';
 import { stopTask } from './health.js';
 import { removeInstance } from './instances.js';
 import { notify } from './notify.js';
-import { isService } from './policies.js';
+import { isBatch, isService } from './policies.js';
+import { nextSequence } from './sequence.js';
 import { amend, type ControllerState, isIdle, type Job, mayRun, setHeld } from './state.js';
 
 /** Forgets the results of the last run, and stops what is left of it. */
@@ -17,6 +18,17 @@ export function resetInstances(state: ControllerState, job: Job): void {
     if (mayRun(instance)) stopTask(state, instance);
     else removeInstance(state, instance);
   }
+}
+
+/**
+ * Stores when a follower has taken its inputs, so that a restore knows which of its tasks belong together. While a job
+ * awaits agents, these may yet report that it has started for the same results.
+ */
+export function noteStart(state: ControllerState, job: Job): void {
+  const { spec } = job.stored;
+  if (job.awaitsAgents || !isBatch(spec) || predecessorsOf(spec).length === 0) return;
+
+  amend(state, job, { startSequence: nextSequence(state) });
 }
 
 /**

@@ -23,6 +23,7 @@ import { addInstance, describeEnd, removeInstance, setPhase } from './instances.
 import { awaitsAgent, isStranded } from './lost-agents.js';
 import { notify, notifyFailing } from './notify.js';
 import { isBatch, isOutdated, isService, maxSurgeOf, progressDeadlineOf } from './policies.js';
+import { noteStart } from './runs.js';
 import {
   amend,
   type ControllerState,
@@ -56,6 +57,7 @@ export function matchCount(state: ControllerState, job: Job): void {
   if (job.isHeld && (hasServed || obstacleFor(state, job) === null)) {
     setHeld(state, job, false);
     amend(state, job, { inputs: inputs === undefined ? undefined : allUsed(inputs) });
+    noteStart(state, job);
     job.progressMs = state.nowMs;
   }
   if (stopped !== true && !isBetweenRuns(job) && !job.isHeld) {

@@ -37,6 +37,7 @@ const jobRun = object(
     number: integer('Number of the job; 0 if it has none.'),
     revision: integer('Revision of the job. A restart raises it.'),
     sequence: optional(integer('The sequence number with which the run began.')),
+    startSequence: optional(integer('Of a follower: the sequence number with which it has last started.')),
     beginMs: number('When the run began.'),
     scheduledMs: optional(number('With a schedule: when the run was due.')),
     key: optional(text('The key of its submission.')),

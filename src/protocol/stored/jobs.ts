@@ -161,6 +161,7 @@ export const storedJob = object(
     changedSequence: since(11, optional(integer('The sequence number of its last change.'))),
     runSequence: since(11, optional(integer('The sequence number with which its present run began.'))),
     runGeneration: since(11, optional(integer('That of the last restore before its present run.'))),
+    startSequence: since(11, optional(integer('The sequence number with which it last took its `inputs`.'))),
     formerLaunch: since(11, optional(integer('It has known its tasks without a stamp up to this launch number.'))),
     rivalVolumes: since(11, optional(list(storedVolume, 'Other volumes that may have the latest data of an index.'))),
     outdatedVolumes: since(

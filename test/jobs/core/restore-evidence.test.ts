@@ -39,6 +39,7 @@ const plays = fc.record({
       { type: 'CANCEL', name: 'work', indices: [2] },
       { type: 'REQUEUE', name: 'work' },
       { type: 'REQUEUE', name: 'work', indices: [1] },
+      { type: 'REQUEUE', name: 'next' },
       { type: 'RETRY', name: 'work' },
       { type: 'HOLD', name: 'work' },
       { type: 'HOLD', name: 'next' },
@@ -53,15 +54,23 @@ const plays = fc.record({
   afterOnce: fc.boolean(),
   condition: fc.constantFrom('succeeded', 'ended', 'started'),
   followerMs: fc.constantFrom(50, 6000),
+  follower: fc.constantFrom<Partial<JobSpec>>(
+    {},
+    { count: 3, parallelism: 2 },
+    { labels: ends('fail', 6000), retries: 1 },
+  ),
+  hasThird: fc.boolean(),
 });
 type Play = typeof plays extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** A failover loses nothing, so it is the reference for a restore. */
 function outcomeOf(play: Play, fault: 'failover' | 'restore') {
-  const { spec, steps, backupAt, afterOnce, condition = 'succeeded', followerMs = 50 } = play;
+  const { spec, steps, backupAt, afterOnce, condition = 'succeeded', followerMs = 50, follower, hasThird } = play;
   const on = cluster();
   on.apply(spec);
-  on.apply({ ...WORK, name: 'next', after: { work: condition }, afterOnce, labels: ends('finish', followerMs) });
+  const labels = ends('finish', followerMs);
+  on.apply({ ...WORK, name: 'next', after: { work: condition }, afterOnce, labels, ...follower });
+  if (hasThird) on.apply({ ...WORK, name: 'third', after: { next: condition } });
 
   let restore = on.backUp();
   for (const [at, step] of steps.entries()) {
@@ -72,7 +81,7 @@ function outcomeOf(play: Play, fault: 'failover' | 'restore') {
 
   if (fault === 'restore') restore();
   else on.failOver();
-  on.advance(SETTLE_MS);
+  on.advance(2 * SETTLE_MS);
 
   const results = ['work', 'next'].map((name) => `${on.job(name).state} ${on.job(name).succeeded}`);
   const specs = ['work', 'next'].map((name) => on.view(name).spec);
@@ -113,6 +122,45 @@ test('a follower that its predecessor has overtaken runs once more after a resto
     assert.equal(launched, 'next.0,next.0,work.0,work.0', play.condition);
   }
 });
+
+const requeue = (name: string, indices?: number[]) => ({ type: 'REQUEUE', name, indices });
+const FOLLOWING_ARRAY = { followerMs: 6000, follower: { count: 3, parallelism: 2 } };
+
+for (const [kind, follower, launched] of [
+  ['an array', FOLLOWING_ARRAY.follower, 'next.0,next.0,next.1,next.1,next.2,next.2'],
+  ['a retry', { labels: ends('fail', 6000), retries: 1 }, 'next.0,next.0,next.0,next.0'],
+] as const) {
+  test(`a restore repeats and loses no task of a follower that was overtaken, and goes on with ${kind}`, () => {
+    for (const steps of [
+      [4700, 1300, requeue('work'), 4700, 1300],
+      [9100, 4700, requeue('work')],
+    ]) {
+      const play = { spec: WORK, steps, backupAt: 0, afterOnce: false, followerMs: 6000, follower } as Play;
+      assert.equal(outcomeOf(play, 'restore').launched, `${launched},work.0,work.0`);
+    }
+  });
+}
+
+for (const [what, play] of Object.entries({
+  'the end of a chain runs for each result': { steps: [7300, requeue('work')], hasThird: true },
+  'a requeued follower keeps its start': {
+    ...FOLLOWING_ARRAY,
+    steps: [4700, requeue('work'), 1300, requeue('next', [1])],
+    condition: 'started',
+  },
+  'a follower that was stopped while it waited again has no result': {
+    steps: [9100, requeue('work'), { type: 'STOP', name: 'next' }],
+  },
+  'an index that was cancelled between two retries gets them back with a requeue': {
+    spec: { ...ARRAY, labels: ends('fail', 4000), retries: 1 },
+    steps: [4700, { type: 'CANCEL', name: 'work', indices: [0] }, 9100, requeue('work')],
+  },
+})) {
+  test(`after a restore, ${what}`, () => {
+    const whole = { spec: WORK, backupAt: 0, afterOnce: false, ...play } as Play;
+    assert.deepEqual(outcomeOf(whole, 'restore'), outcomeOf(whole, 'failover'));
+  });
+}
 
 for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {
   test(`${kind} that was stopped while it ran stays stopped, although the history is lost`, () => {

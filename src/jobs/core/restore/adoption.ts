@@ -36,16 +36,10 @@ import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { reviewVolumes } from '../volumes/review.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
-import {
-  addLostJobs,
-  attemptsOf,
-  attemptsOfRun,
-  beginLatestRun,
-  noteIfOvertaken,
-  predecessorsFirst,
-} from './catch-up.js';
+import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
 import { type Attempt, attemptsIn } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
+import { noteIfOvertaken, startAfterWait, takeLatestStart } from './followers.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { inferStop, isStoppedSince, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
@@ -208,13 +202,15 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
     latest !== null && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
   const job = beginLatestRun(state, findings, given, note, attempts, effects);
   const changed = changeOrderOf(state, job.stored);
-  const ofRun = attemptsOfRun(state, findings, job, attempts);
+  const { from, repeated } = takeLatestStart(state, findings, job, note, attempts);
+  const ofRun = attemptsOfRun(state, findings, job, attempts, from);
   const ownAttempts = attempts.filter(({ sequence }) => sequence >= runOrderOf(state, job.stored));
   widenLost(state, job, ownAttempts);
 
   const tracked = state.driver.tasks.size;
   replayAttempts(state, job, ofRun, effects);
   const hasAdopted = adoptTasks(state, findings, job, effects);
+  if (repeated !== undefined) noteIfOvertaken(state, findings, job, repeated);
 
   const isNoted = note?.run.sequence === runOrderOf(state, job.stored) && note.changedSequence >= changed;
   if (isNoted && !evidence.isReplayed) {
@@ -255,6 +251,7 @@ function endWait(state: ControllerState, findings: Findings, job: Job, effects: 
   }
 
   if (spec.schedule !== undefined) resumeSchedule(state, job, effects);
+  startAfterWait(state, job);
 }
 
 function awaitsAgents(findings: Findings, { stored: { spec, createdSequence = 0, volumes } }: Job): boolean {

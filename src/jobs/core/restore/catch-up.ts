@@ -3,13 +3,12 @@ import { defined } from '../../../base/defined.js';
 import { runningIndexOf } from '../../../master/core/tasks/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobNote, JobRun } from '../../../protocol/stored/job-runs.js';
-import { awaitedJobsOf, hasNews, inputsFor, isRecurring, predecessorsOf } from '../after.js';
+import { awaitedJobsOf, inputsFor, isRecurring, predecessorsOf } from '../after.js';
 import { runsSpec, workHashOf } from '../changed-fields.js';
 import { recordEnd } from '../ends.js';
 import type { ControllerEffects } from '../events.js';
 import { addJob, dropJob, removeJob } from '../lifecycle.js';
 import { isNumberName } from '../numbers.js';
-import { isBatch } from '../policies.js';
 import { announceRun } from '../runs.js';
 import { resumeSchedule } from '../schedule.js';
 import { launchOrderOf, runOrderOf } from '../sequence.js';
@@ -17,6 +16,7 @@ import { amend, type ControllerState, isIdle, type Job, setHeld } from '../state
 import { matchCount } from '../update.js';
 import { addAttempt, type Attempt, attemptsIn, evidenceFor, latestHash, latestRun } from './evidence.js';
 import { type Findings, foundTasks, isChangedSince } from './findings.js';
+import { newResultsFrom } from './followers.js';
 import { addLostJob, begunAt, isOfService } from './lost-jobs.js';
 import { beginRunAt, replayAttempts } from './replay.js';
 import { isFormerJob } from './task-stamp.js';
@@ -31,59 +31,19 @@ export function attemptsOf(findings: Findings, name: string): Attempt[] {
   return all.sort((a, b) => a.sequence - b.sequence || a.index - b.index);
 }
 
-/** When a job began its run, or last took back a result. It may not have launched anything since. */
-function lastResetOf(state: ControllerState, { evidence }: Findings, { stored }: Job): number {
-  let last = runOrderOf(state, stored);
-  const own = evidence.get(stored.spec.name);
-  for (const mark of own?.isReplayed === true ? own.marks : []) {
-    if (mark.type === 'requeued' && (mark.killed ?? []).length === 0) last = Math.max(last, mark.after);
-  }
-  return last;
-}
-
-function lastLaunchOf(state: ControllerState, { instances }: Job): number {
-  return [...instances.values()].reduce((last, instance) => Math.max(last, launchOrderOf(state, instance)), 0);
-}
-
-/** A follower runs again after each new result, so its tasks from before this sequence number have used former ones. */
-function newResultsFrom(state: ControllerState, findings: Findings, follower: Job): number {
-  let begin = 0;
-  const jobs = new Set([follower]);
-  for (const { stored } of jobs) {
-    for (const [name, condition] of Object.entries(stored.spec.afterOnce === true ? {} : (stored.spec.after ?? {}))) {
-      const other = state.jobs.get(name);
-      // A later job that has taken the name of a predecessor repeats no follower.
-      if (other === undefined || (other.stored.number ?? 0) > (stored.number ?? 0)) continue;
-
-      begin = Math.max(begin, lastResetOf(state, findings, other));
-      // A job that has started may launch further tasks after its follower, so its own predecessors give the bound.
-      if (condition !== 'started') begin = Math.max(begin, lastLaunchOf(state, other));
-      if (other.isHeld || (condition === 'started' && !hasNews(other))) jobs.add(other);
-    }
-  }
-  return begin;
-}
-
-/** Makes a follower run again after its end, if the task that it has adopted was launched for former results. */
-export function noteIfOvertaken(state: ControllerState, findings: Findings, job: Job, sequence: number): void {
-  const { spec, inputs } = job.stored;
-  if (isBatch(spec) && sequence < newResultsFrom(state, findings, job)) {
-    amend(state, job, { inputs: inputsFor(state, spec, inputs, false) });
-  }
-}
-
 /** The attempts that the present run of a job can take. One that still runs is adopted with its task instead. */
 export function attemptsOfRun(
   state: ControllerState,
   findings: Findings,
   job: Job,
   attempts: readonly Attempt[],
+  from?: number,
 ): Attempt[] {
   if (attempts.length === 0) return [];
 
   const { stored } = job;
   const running = new Set(foundTasks(findings, stored.spec.name).map(({ task }) => runningIndexOf(task).id));
-  const begin = Math.max(runOrderOf(state, stored), newResultsFrom(state, findings, job));
+  const begin = Math.max(runOrderOf(state, stored), from ?? newResultsFrom(state, findings, job));
   const isKnown = ({ sequence, index }: Attempt): boolean =>
     launchOrderOf(state, job.instances.get(index)) === sequence;
   const isSameWork = ({ labels }: Attempt): boolean =>
@@ -131,13 +91,14 @@ export function beginLatestRun(
   return next;
 }
 
-function repeatJob(state: ControllerState, { stored, versions }: Job, run: JobRun): Job {
+function repeatJob(state: ControllerState, { stored, versions, awaitsAgents }: Job, run: JobRun): Job {
   const { number, revision, sequence, beginMs, key } = run;
   const { spec, id, principal, credential, volumes, outdatedVolumes, version } = stored;
   const kept = defined({ id, principal, credential, volumes, outdatedVolumes, key, number: number || undefined });
   const job = addJob(state, { spec, ...kept, revision, version: version + 1, ...begunAt(beginMs, sequence) });
 
   job.versions = versions;
+  job.awaitsAgents = awaitsAgents;
   amend(state, job, { inputs: inputsFor(state, spec, stored.inputs, false) });
   setHeld(state, job, predecessorsOf(spec).length > 0);
   matchCount(state, job);

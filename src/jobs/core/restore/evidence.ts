@@ -43,6 +43,8 @@ export interface Evidence {
   marks: Mark[];
   /** The latest job of this name that has left the registry. */
   removal: { readonly sequence: number; readonly isDeleted: boolean } | null;
+  /** The latest start that its job, a follower, has caught up with (followers.ts); 0: none. */
+  takenStart: number;
   /** Its job has repeated the calls in `note` and `marks`. */
   isReplayed: boolean;
   /** A job has taken this evidence, so it must not return after its removal. */
@@ -68,6 +70,7 @@ export function evidenceFor({ evidence }: AllEvidence, name: string): Evidence {
       note: null,
       marks: [],
       removal: null,
+      takenStart: 0,
       isReplayed: false,
       isTaken: false,
     });

@@ -124,12 +124,21 @@ function noteGangLaunched(state: ControllerState, job: Job, attempt: Attempt): v
 
 /** Brings a job into the state in which it has launched this task. REQUIRES: its index has had no later one. */
 export function prepareLaunch(state: ControllerState, job: Job, attempt: Attempt): void {
-  if (isBatch(job.stored.spec)) waitIfOvertaken(state, job);
+  const { spec, startSequence } = job.stored;
+  const { takenStart = 0, marks = [] } = state.findings?.evidence.get(spec.name) ?? {};
+  // If the start of a follower is known, a task after its end is a requeued one, and no further start.
+  if (isBatch(spec) && takenStart !== startSequence) waitIfOvertaken(state, job);
   noteJobStarted(state, job, attempt);
-  if (isService(job.stored.spec)) return;
+  if (isService(spec)) return;
 
   const instance = job.instances.get(attempt.index);
-  if (instance !== undefined && hasResult(instance)) {
+  // An index that was cancelled between two retries has no result from its tasks.
+  const isCancelled = (mark: Mark): boolean =>
+    mark.type === 'cancelled' &&
+    mark.after > launchOrderOf(state, instance) &&
+    mark.after < attempt.sequence &&
+    mark.indices.includes(attempt.index);
+  if (instance !== undefined && (hasResult(instance) || (instance.retries > 0 && marks.some(isCancelled)))) {
     resetInstance(state, instance);
     announceRun(state, job, 'retry');
   }
@@ -218,6 +227,8 @@ function stopAgain(state: ControllerState, job: Job, atMs: number, changedSequen
   const killed = [...job.instances.values()].filter(
     ({ isCancelled, ended }) => isCancelled && (ended?.endedMs ?? 0) >= Math.floor(atMs),
   );
+  // A follower that has ended by itself was already waiting for its next results.
+  if (killed.length === 0) waitIfOvertaken(state, job);
   for (const instance of killed) if (instance.task === null) resetInstance(state, instance);
 
   stopJob(state, job);

@@ -53,10 +53,11 @@ function outlineOf({ spec, agentCount }: StoredJob): JobSpec {
 }
 
 export function runOf(stored: StoredJob): JobRun {
-  const { number = 0, revision, runSequence: sequence = 0, createdMs, key } = stored;
+  const { number = 0, revision, runSequence: sequence = 0, startSequence, createdMs, key } = stored;
   const { startedMs = createdMs, scheduledMs } = startedRunOf(stored) ?? {};
   const run: JobRun = { number, revision, sequence, beginMs: Math.floor(startedMs), outline: outlineOf(stored) };
   if (scheduledMs !== undefined) run.scheduledMs = scheduledMs;
+  if (startSequence !== undefined) run.startSequence = startSequence;
   if (key !== undefined) run.key = key;
   return run;
 }
