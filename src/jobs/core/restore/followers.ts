@@ -14,9 +14,9 @@ import { type Attempt, evidenceFor, runOfAttempt } from './evidence.js';
 import { type Findings, isChangedSince } from './findings.js';
 import { noteInputsUsed } from './replay.js';
 
-/** When a job began its run, last started as a follower, or took back a result. It may not have launched anything since. */
+/** When a job began its run, or last took back a result. It may not have launched anything since. */
 function lastResetOf(state: ControllerState, { evidence }: Findings, { stored }: Job): number {
-  let last = Math.max(runOrderOf(state, stored), stored.startSequence ?? 0);
+  let last = runOrderOf(state, stored);
   const own = evidence.get(stored.spec.name);
   for (const mark of own?.isReplayed === true ? own.marks : []) {
     if (mark.type === 'requeued' && (mark.killed ?? []).length === 0) last = Math.max(last, mark.after);
@@ -44,11 +44,14 @@ function newResultFrom(state: ControllerState, findings: Findings, follower: Job
       if (other === undefined || (other.stored.number ?? 0) > (stored.number ?? 0)) continue;
 
       begin = Math.max(begin, lastResetOf(state, findings, other));
-      // A job that has started may launch further tasks after its follower, so its own predecessors give the bound.
+      // A job that has started may launch further tasks after its follower, so only its start gives a bound.
       const needsEnd = stored.spec.after![name] !== 'started';
-      if (needsEnd) begin = Math.max(begin, lastLaunchOf(state, other));
-      if (other.isHeld || isUnlaunched(state, other) || (!needsEnd && !hasNews(other)))
-        awaited.set(other, predecessorsOf(other.stored.spec));
+      const [launch, start] = [lastLaunchOf(state, other), other.stored.startSequence ?? 0];
+      if (needsEnd) begin = Math.max(begin, launch);
+      else if (launch > start) begin = Math.max(begin, start);
+
+      const isBoundByOthers = other.isHeld || isUnlaunched(state, other) || (!needsEnd && !hasNews(other));
+      if (isBoundByOthers) awaited.set(other, predecessorsOf(other.stored.spec));
     }
   }
   return begin;
