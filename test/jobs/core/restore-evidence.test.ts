@@ -316,6 +316,44 @@ test('a schedule and its follower repeat no run, and go on', () => {
   assert.equal(on.launched.length, 12);
 });
 
+test('an overtaken array whose tasks name no start, as those of 0.7.0, repeats no index early', () => {
+  const on = cluster();
+  on.apply(WORK);
+  on.apply({ ...ARRAY, name: 'next', after: { work: 'succeeded' }, hold: true, labels: ends('finish', 30_000) });
+  const restore = on.backUp();
+  on.advance(5000);
+
+  delete on.cluster.jobs!.state.jobs.get('next')!.stored.startSequence;
+  for (const { run } of on.notes) delete run.startSequence;
+  on.call({ type: 'RELEASE', name: 'next' });
+  on.advance(32_000);
+  on.call(requeue('work') as JobCall);
+  on.advance(1000);
+
+  restore();
+  on.advance(4 * SETTLE_MS);
+  assert.equal(on.launched.sort().join(), 'next.0,next.0,next.1,next.1,next.2,next.2,work.0,work.0');
+});
+
+test('a follower of two schedules still waits for the second one after a restore', () => {
+  const on = cluster();
+  on.applyAll(['work', 'other'].map((name) => ({ ...WORK, name, schedule: '0 0 1 1 *' })));
+  on.apply({ ...WORK, name: 'next', after: { work: 'succeeded', other: 'succeeded' } });
+  const restore = on.backUp();
+  for (const name of ['work', 'other', 'work']) {
+    on.call({ type: 'RESTART', name });
+    on.advance(10_000);
+  }
+
+  restore();
+  on.advance(SETTLE_MS);
+  assert.deepEqual([on.job('next').state, on.launched.sort().join()], ['WAITING', 'next.0,other.0,work.0,work.0']);
+
+  on.call({ type: 'RESTART', name: 'other' });
+  on.advance(10_000);
+  assert.equal(on.job('next').state, 'SUCCEEDED');
+});
+
 test('a run of a clock that was a day ahead does not replace the runs that start after the restore', () => {
   const on = cluster();
   on.apply({ ...WORK, schedule: '* * * * *' });

@@ -16,7 +16,7 @@ import { amend, type ControllerState, isIdle, type Job, setHeld } from '../state
 import { matchCount } from '../update.js';
 import { addAttempt, type Attempt, attemptsIn, evidenceFor, latestHash, latestRun } from './evidence.js';
 import { type Findings, foundTasks, isChangedSince } from './findings.js';
-import { newResultsFrom } from './followers.js';
+import { guessStart } from './followers.js';
 import { addLostJob, begunAt, isOfService } from './lost-jobs.js';
 import { beginRunAt, replayAttempts } from './replay.js';
 import { isFormerJob } from './task-stamp.js';
@@ -43,7 +43,7 @@ export function attemptsOfRun(
 
   const { stored } = job;
   const running = new Set(foundTasks(findings, stored.spec.name).map(({ task }) => runningIndexOf(task).id));
-  const begin = Math.max(runOrderOf(state, stored), from ?? newResultsFrom(state, findings, job));
+  const begin = Math.max(runOrderOf(state, stored), from ?? guessStart(state, findings, job, attempts));
   const isKnown = ({ sequence, index }: Attempt): boolean =>
     launchOrderOf(state, job.instances.get(index)) === sequence;
   const isSameWork = ({ labels }: Attempt): boolean =>

@@ -3,6 +3,7 @@
  * replays only that start. If a predecessor has run since, the follower runs once more after its end.
  */
 import type { JobNote } from '../../../protocol/stored/job-runs.js';
+import { sequenceIn } from '../../../protocol/task-sequence.js';
 import { hasNews, inputsFor, predecessorsOf } from '../after.js';
 import { removeInstance } from '../instances.js';
 import { isBatch } from '../policies.js';
@@ -11,7 +12,7 @@ import { launchOrderOf, runOrderOf } from '../sequence.js';
 import { amend, type ControllerState, isIdle, type Job, setHeld } from '../state.js';
 import { matchCount } from '../update.js';
 import { type Attempt, evidenceFor, runOfAttempt } from './evidence.js';
-import { type Findings, isChangedSince } from './findings.js';
+import { type Findings, foundTasks, isChangedSince } from './findings.js';
 import { noteInputsUsed } from './replay.js';
 
 /** When a job began its run, or last took back a result. It may not have launched anything since. */
@@ -63,13 +64,25 @@ export function noteIfOvertaken(state: ControllerState, findings: Findings, job:
   const names = isBatch(spec) ? predecessorsOf(spec) : [];
   const current = Object.entries(inputs).filter(([name]) => sequence >= newResultFrom(state, findings, job, name));
   if (current.length < names.length) {
-    amend(state, job, { inputs: inputsFor(state, spec, Object.fromEntries(current), true) });
+    amend(state, job, { inputs: { ...inputsFor(state, spec, inputs, false), ...Object.fromEntries(current) } });
   }
 }
 
-/** Without a known start, the tasks since the newest result of a predecessor count as the present ones. */
-export function newResultsFrom(state: ControllerState, findings: Findings, job: Job): number {
+function newResultsFrom(state: ControllerState, findings: Findings, job: Job): number {
   return Math.max(0, ...predecessorsOf(job.stored.spec).map((name) => newResultFrom(state, findings, job, name)));
+}
+
+/**
+ * Without a known start, the tasks since the newest result of a predecessor count as the present ones. If an earlier
+ * task still runs, all count: the follower starts afresh after its end, and must not repeat the other indices before.
+ */
+export function guessStart(state: ControllerState, findings: Findings, job: Job, attempts: readonly Attempt[]): number {
+  const from = newResultsFrom(state, findings, job);
+  const latest = new Map(attempts.map(({ index, sequence }) => [index, sequence]));
+  const isOvertaken = foundTasks(findings, job.stored.spec.name).some(
+    ({ task, index }) => sequenceIn(task.id) < from && sequenceIn(task.id) === latest.get(index),
+  );
+  return isOvertaken ? 0 : from;
 }
 
 /** The latest start that has led to a launch; 0 if no source has one, as with tasks of releases until 0.7.0. */
@@ -91,7 +104,7 @@ function repeatStart(state: ControllerState, job: Job, startSequence: number): v
 }
 
 interface Start {
-  /** Tasks from this sequence number on count for the job's present results; absent: see `newResultsFrom`. */
+  /** Tasks from this sequence number on count for the job's present results; absent: see `guessStart`. */
   readonly from?: number;
   /** The start, if the job has repeated it. */
   readonly repeated?: number;
