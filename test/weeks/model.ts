@@ -96,6 +96,8 @@ export class Model {
   readonly volumes = new Map<number, { host: string; rows: string }>();
   /** Services of which no instance may end. */
   readonly steady = new Set<string>();
+  /** Services that have had an unreachable instance since they last settled. */
+  private readonly replacing = new Set<string>();
   /** Services that must keep an instance. */
   readonly available = new Set<string>();
   /** Instances that the registry has lost, and that no user has ended since. */
@@ -144,6 +146,7 @@ export class Model {
   /** All instances of this service are as its users have asked. */
   settled(name: string): void {
     this.steady.add(name);
+    this.replacing.delete(name);
     if (this.running(name).length > 1) this.available.add(name);
   }
 
@@ -159,8 +162,8 @@ export class Model {
       const isSpared = this.steady.has(name) && this.running(name).every((run) => run.host !== host);
       const service = this.services.get(name);
 
-      // An instance that has yet to report its start may be on this host.
-      if (this.running(name).length !== service?.count) this.steady.delete(name);
+      // An instance that has yet to report its start may be on this host, also one that replaces an unreachable one.
+      if (this.running(name).length !== service?.count || this.replacing.has(name)) this.steady.delete(name);
       if (isSpared) continue;
 
       this.steady.delete(name);
@@ -178,6 +181,7 @@ export class Model {
       const isOfGang = batch?.isGang === true && !batch.hasEnded;
       if (isOfGang) run.mayRepeat = true;
       if (isOfGang || run.job === WEB) run.wasUnreachable = true;
+      if (this.running(WEB).includes(run)) this.replacing.add(WEB);
     }
   }
 

@@ -93,6 +93,21 @@ test('the model lets a drain end instances of a service, but not the last one', 
   assert.throws(() => report('end', WEB, 1), { promise: 'availability' });
 });
 
+test('the model lets a drain move the unreported replacement of an unreachable instance, and nothing else', () => {
+  const endOfSurge = (unreachable: string) => {
+    const { model, report } = runningModel();
+    model.services.set(WEB, { count: 2 });
+    model.disturbed.add(unreachable);
+    model.becameUnreachable(unreachable);
+    model.evict('host-3', 'drain');
+    report('start', WEB, 2);
+    report('end', WEB, 2);
+  };
+
+  endOfSurge('host-1');
+  assert.throws(() => endOfSurge('host-4'), { promise: 'continuity' });
+});
+
 test('the model lets a restore repeat no index', () => {
   const { model, report } = runningModel();
   model.batches.set('sweep', { name: 'sweep', owner: 'alice', statuses: [0, 0], isGated: true });
