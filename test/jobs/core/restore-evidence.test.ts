@@ -127,10 +127,10 @@ const requeue = (name: string, indices?: number[]) => ({ type: 'REQUEUE', name, 
 const FOLLOWING_ARRAY = { followerMs: 6000, follower: { count: 3, parallelism: 2 } };
 
 for (const [kind, follower, launched] of [
-  ['an array', FOLLOWING_ARRAY.follower, 'next.0,next.0,next.1,next.1,next.2,next.2'],
-  ['a retry', { labels: ends('fail', 6000), retries: 1 }, 'next.0,next.0,next.0,next.0'],
+  ['several indices', FOLLOWING_ARRAY.follower, 'next.0,next.0,next.1,next.1,next.2,next.2'],
+  ['retries', { labels: ends('fail', 6000), retries: 1 }, 'next.0,next.0,next.0,next.0'],
 ] as const) {
-  test(`a restore repeats and loses no task of a follower that was overtaken, and goes on with ${kind}`, () => {
+  test(`a restore neither repeats nor loses tasks of a follower with ${kind} whose predecessor has run again`, () => {
     for (const steps of [
       [4700, 1300, requeue('work'), 4700, 1300],
       [9100, 4700, requeue('work')],
