@@ -335,6 +335,31 @@ test('an overtaken array whose tasks name no start, as those of 0.7.0, repeats n
   assert.equal(on.launched.sort().join(), 'next.0,next.0,next.1,next.1,next.2,next.2,work.0,work.0');
 });
 
+for (const backupAt of [0, 1, 2]) {
+  test(`a follower that 0.7.0 has requeued after a new result runs once more, with backup ${backupAt}`, () => {
+    const on = cluster();
+    on.apply(WORK);
+    on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' }, hold: true, labels: ends('finish', 30_000) });
+    const restores = [on.backUp()];
+    on.advance(5000);
+
+    delete on.cluster.jobs!.state.jobs.get('next')!.stored.startSequence;
+    for (const call of [{ type: 'RELEASE', name: 'next' }, { type: 'RESTART', name: 'work' }, requeue('next')]) {
+      on.call(call as JobCall);
+      on.advance(5000);
+      restores.push(on.backUp());
+    }
+
+    for (const { run, marks } of on.notes) {
+      delete run.startSequence;
+      for (const mark of marks) delete mark.killed;
+    }
+    restores[backupAt]!();
+    on.advance(4 * SETTLE_MS);
+    assert.equal(on.launched.sort().join(), 'next.0,next.0,next.0,work.0,work.0');
+  });
+}
+
 test('a follower of two schedules still waits for the second one after a restore', () => {
   const on = cluster();
   on.applyAll(['work', 'other'].map((name) => ({ ...WORK, name, schedule: '0 0 1 1 *' })));

@@ -39,7 +39,8 @@ import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
 import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
 import { type Attempt, attemptsIn } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
-import { noteIfOvertaken, startAfterWait, takeLatestStart } from './followers.js';
+import { noteIfOvertaken, runningSince, startAfterWait, takeLatestStart } from './followers.js';
+import { withKilledTasks } from './former-marks.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { inferStop, isStoppedSince, prepareLaunch, replayAttempts, replayNote } from './replay.js';
 import { replaySettings } from './settings.js';
@@ -197,6 +198,7 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const evidence = findings.evidence.get(name);
   if (evidence === undefined) return [given, false];
 
+  evidence.marks = withKilledTasks(evidence.marks, attempts);
   const { note: latest, marks, removal } = evidence;
   const note =
     latest !== null && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
@@ -207,10 +209,12 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const ownAttempts = attempts.filter(({ sequence }) => sequence >= runOrderOf(state, job.stored));
   widenLost(state, job, ownAttempts);
 
+  const since = from === undefined ? runningSince(state, findings, job, ownAttempts) : Infinity;
   const tracked = state.driver.tasks.size;
   replayAttempts(state, job, ofRun, effects);
   const hasAdopted = adoptTasks(state, findings, job, effects);
   if (repeated !== undefined) noteIfOvertaken(state, findings, job, repeated);
+  else if (hasAdopted && since < Infinity) noteIfOvertaken(state, findings, job, since);
 
   const isNoted = note?.run.sequence === runOrderOf(state, job.stored) && note.changedSequence >= changed;
   if (isNoted && !evidence.isReplayed) {

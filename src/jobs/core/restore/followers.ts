@@ -72,17 +72,40 @@ function newResultsFrom(state: ControllerState, findings: Findings, job: Job): n
   return Math.max(0, ...predecessorsOf(job.stored.spec).map((name) => newResultFrom(state, findings, job, name)));
 }
 
+/** The oldest launch that a running task continues, also across a requeue since the newest result; or Infinity. */
+export function runningSince(
+  state: ControllerState,
+  findings: Findings,
+  job: Job,
+  attempts: readonly Attempt[],
+): number {
+  const { name } = job.stored.spec;
+  const from = newResultsFrom(state, findings, job);
+  const { marks } = evidenceFor(findings, name);
+  const requeued = new Set(
+    marks.flatMap((mark) => (mark.type === 'requeued' && mark.after >= from ? (mark.killed ?? []) : [])),
+  );
+
+  const latest = new Map<number, Pick<Attempt, 'id' | 'sequence'> & { since: number }>();
+  for (const { id, index, sequence } of attempts) {
+    const former = latest.get(index);
+    const since = former !== undefined && requeued.has(former.id) ? former.since : sequence;
+    latest.set(index, { id, sequence, since });
+  }
+
+  return foundTasks(findings, name).reduce((oldest, { task, index }) => {
+    const attempt = latest.get(index);
+    return attempt?.sequence === sequenceIn(task.id) ? Math.min(oldest, attempt.since) : oldest;
+  }, Infinity);
+}
+
 /**
  * Without a known start, the tasks since the newest result of a predecessor count as the present ones. If an earlier
  * task still runs, all count: the follower starts afresh after its end, and must not repeat the other indices before.
  */
 export function guessStart(state: ControllerState, findings: Findings, job: Job, attempts: readonly Attempt[]): number {
   const from = newResultsFrom(state, findings, job);
-  const latest = new Map(attempts.map(({ index, sequence }) => [index, sequence]));
-  const isOvertaken = foundTasks(findings, job.stored.spec.name).some(
-    ({ task, index }) => sequenceIn(task.id) < from && sequenceIn(task.id) === latest.get(index),
-  );
-  return isOvertaken ? 0 : from;
+  return runningSince(state, findings, job, attempts) < from ? 0 : from;
 }
 
 /** The latest start that has led to a launch; 0 if no source has one, as with tasks of releases until 0.7.0. */

@@ -146,7 +146,7 @@ export function prepareLaunch(state: ControllerState, job: Job, attempt: Attempt
 }
 
 /** Whether a call has ended the task, not a limit, a health check or the master. */
-function wasKilled({ end }: Attempt): boolean {
+export function wasKilled({ end }: Attempt): boolean {
   const isByCall = end?.reason === undefined || end.reason === 'REASON_TASK_KILLED_DURING_LAUNCH';
   return end?.state === 'TASK_KILLED' && isByCall && end.healthy !== false;
 }
