@@ -34,9 +34,9 @@ const LIVE = `(${COLLECT}, ${COLLECT}, ${USED})`;
  * the thread is idle.)
  */
 export function offerCollector(): void {
-  // V8 14.6 drops the check for interrupts from some loops that it optimizes in the background, such as one that only
-  // calls `new Array(1000)`. Their thread could be neither measured nor terminated.
-  setFlagsFromString('--no-concurrent-osr');
+  // With unrolling, V8 14.6 drops the check for interrupts from some loops, such as one that only calls
+  // `new Array(1000)`. Their thread could be neither measured nor terminated.
+  setFlagsFromString('--no-turboshaft-loop-unrolling');
   setFlagsFromString('--expose-gc');
   const value: unknown = runInNewContext('gc');
   Object.defineProperty(globalThis, Symbol.for(COLLECTOR), { value });

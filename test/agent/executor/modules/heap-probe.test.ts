@@ -1,8 +1,11 @@
 /** Measures the memory of worker threads while the main thread uses many timers. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { ROOT } from '../../../../scripts/lib/process.mjs';
 import { createHeapProbe } from '../../../../src/agent/executor/modules/heap-probe.js';
 
 const IDLE = "setInterval(() => {}, 1000); require('node:worker_threads').parentPort.postMessage('here')";
@@ -60,4 +63,26 @@ test('dead buffers do not count as live', async (t) => {
     assert.ok(live < 50e6, `${live} bytes`);
     measured++;
   }
+});
+
+const PROBE = pathToFileURL(join(ROOT, 'dist/src/agent/executor/modules/heap-probe.js')).href;
+
+/** The loop ends when V8's best compiler has taken it over. Then the thread only makes arrays. */
+const LOOPS = `const { parentPort, workerData } = require('node:worker_threads');
+  import(workerData).then(({ offerCollector }) => {
+    offerCollector();
+    require('node:v8').setFlagsFromString('--allow-natives-syntax');
+    const run = (body) => new Function('report', body)((value) => parentPort.postMessage(value));
+    run('let i = 0; while (i < 3e8 && !%CurrentFrameIsTurbofan()) i++; report(i < 3e8)');
+    run('for (;;) globalThis.last = new Array(1000)');
+  });`;
+
+test('a long loop in a worker thread is optimized while it runs, and can still be measured and ended', async (t) => {
+  const worker = new Worker(LOOPS, { eval: true, workerData: PROBE });
+  const probe = createHeapProbe();
+  t.after(() => probe.close());
+  t.after(() => worker.terminate());
+
+  assert.deepEqual(await once(worker, 'message'), [true]);
+  for (let measured = 0; measured < 50;) if ((await probe.usedBytes(worker.threadId)) !== null) measured++;
 });
