@@ -14,13 +14,21 @@ async function warm(calls: number, once: () => Promise<number>): Promise<number>
   return ms;
 }
 
-/** The shortest call that uses half of the processors' time (METG of Task Bench), between 4 µs and 256 ms. */
+/**
+ * The shortest call that does half as much work in a second as long calls do (METG of Task Bench), between 4 µs and
+ * 256 ms. The long calls are measured, because virtual processors may slow each other down.
+ */
 async function shortestEfficient(pool: Pool, perSecond: number): Promise<number> {
+  const speedOf = async (busyMs: number): Promise<number> => {
+    const calls = CPUS * Math.ceil(Math.min(STEP_MS / busyMs, perSecond / CPUS / 2));
+    return (calls * busyMs) / (await pool.atOnce(calls, busyMs));
+  };
+
   let [low, high] = [2 ** -8, 2 ** 8];
+  const peak = Math.max(await speedOf(high), await speedOf(high));
   for (let step = 0; step < 6; step++) {
     const busyMs = Math.sqrt(low * high);
-    const calls = CPUS * Math.ceil(Math.min(STEP_MS / busyMs, perSecond / CPUS / 2));
-    if ((calls * busyMs) / CPUS / (await pool.atOnce(calls, busyMs)) >= 1 / 2) high = busyMs;
+    if ((await speedOf(busyMs)) >= peak / 2) high = busyMs;
     else low = busyMs;
   }
   return high;
