@@ -335,8 +335,14 @@ test('an overtaken array whose tasks name no start, as those of 0.7.0, repeats n
   assert.equal(on.launched.sort().join(), 'next.0,next.0,next.1,next.1,next.2,next.2,work.0,work.0');
 });
 
-for (const backupAt of [0, 1, 2]) {
-  test(`a follower that 0.7.0 has requeued after a new result runs once more, with backup ${backupAt}`, () => {
+for (const [backupAt, history] of [
+  [0, 'kept'],
+  [1, 'kept'],
+  [2, 'kept'],
+  [1, 'lost'],
+  [2, 'lost'],
+] as const) {
+  test(`a follower that 0.7.0 has requeued after a new result runs again: backup ${backupAt}, history ${history}`, () => {
     const on = cluster();
     on.apply(WORK);
     on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' }, hold: true, labels: ends('finish', 30_000) });
@@ -354,6 +360,7 @@ for (const backupAt of [0, 1, 2]) {
       delete run.startSequence;
       for (const mark of marks) delete mark.killed;
     }
+    if (history === 'lost') on.notes.length = 0;
     restores[backupAt]!();
     on.advance(4 * SETTLE_MS);
     assert.equal(on.launched.sort().join(), 'next.0,next.0,next.0,work.0,work.0');

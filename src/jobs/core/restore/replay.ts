@@ -26,6 +26,7 @@ import {
   hasTasks,
   type Instance,
   isBetweenRuns,
+  isIdle,
   isRegular,
   type Job,
   lastRunOf,
@@ -122,23 +123,37 @@ function noteGangLaunched(state: ControllerState, job: Job, attempt: Attempt): v
   }
 }
 
+/** Whether a mark says that a user has cancelled the index of an attempt between its former launch and this one. */
+function followsCancel(state: ControllerState, job: Job, { index, sequence }: Attempt): boolean {
+  const { marks = [] } = state.findings?.evidence.get(job.stored.spec.name) ?? {};
+  const former = launchOrderOf(state, job.instances.get(index));
+  return marks.some(
+    (mark) =>
+      mark.type === 'cancelled' && mark.after >= former && mark.after < sequence && mark.indices.includes(index),
+  );
+}
+
+/**
+ * Whether a task after the end of a follower is a requeued one, and no further start. That is so if the start is known.
+ * A kill that no mark explains also counts as a requeue, so that the follower loses no run if the history is late.
+ */
+function continuesStart(state: ControllerState, job: Job, attempt: Attempt): boolean {
+  const { spec, startSequence } = job.stored;
+  if ((state.findings?.evidence.get(spec.name)?.takenStart ?? 0) === startSequence) return true;
+
+  return job.instances.get(attempt.index)?.isCancelled === true && !followsCancel(state, job, attempt);
+}
+
 /** Brings a job into the state in which it has launched this task. REQUIRES: its index has had no later one. */
 export function prepareLaunch(state: ControllerState, job: Job, attempt: Attempt): void {
-  const { spec, startSequence } = job.stored;
-  const { takenStart = 0, marks = [] } = state.findings?.evidence.get(spec.name) ?? {};
-  // If the start of a follower is known, a task after its end is a requeued one, and no further start.
-  if (isBatch(spec) && takenStart !== startSequence) waitIfOvertaken(state, job);
+  const { spec } = job.stored;
+  if (isBatch(spec) && isIdle(job) && !continuesStart(state, job, attempt)) waitIfOvertaken(state, job);
   noteJobStarted(state, job, attempt);
   if (isService(spec)) return;
 
   const instance = job.instances.get(attempt.index);
   // An index that was cancelled between two retries has no result from its tasks.
-  const isCancelled = (mark: Mark): boolean =>
-    mark.type === 'cancelled' &&
-    mark.after > launchOrderOf(state, instance) &&
-    mark.after < attempt.sequence &&
-    mark.indices.includes(attempt.index);
-  if (instance !== undefined && (hasResult(instance) || (instance.retries > 0 && marks.some(isCancelled)))) {
+  if (instance !== undefined && (hasResult(instance) || (instance.retries > 0 && followsCancel(state, job, attempt)))) {
     resetInstance(state, instance);
     announceRun(state, job, 'retry');
   }
