@@ -335,14 +335,15 @@ test('an overtaken array whose tasks name no start, as those of 0.7.0, repeats n
   assert.equal(on.launched.sort().join(), 'next.0,next.0,next.1,next.1,next.2,next.2,work.0,work.0');
 });
 
-for (const [backupAt, history] of [
-  [0, 'kept'],
-  [1, 'kept'],
-  [2, 'kept'],
-  [1, 'lost'],
-  [2, 'lost'],
-] as const) {
-  test(`a follower that 0.7.0 has requeued after a new result runs again: backup ${backupAt}, history ${history}`, () => {
+for (const [what, { backupAt, isHistoryLost = false, waitMs = 0 }] of Object.entries({
+  'before its start': { backupAt: 0 },
+  'before that result': { backupAt: 1 },
+  'before the requeue': { backupAt: 2 },
+  'before that result, and no history': { backupAt: 1, isHistoryLost: true },
+  'before the requeue, and no history': { backupAt: 2, isHistoryLost: true },
+  'after the requeue, if its task ends during the restore': { backupAt: 3, waitMs: 22_000 },
+})) {
+  test(`a follower that 0.7.0 has requeued after a new result runs again, with a backup ${what}`, () => {
     const on = cluster();
     on.apply(WORK);
     on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' }, hold: true, labels: ends('finish', 30_000) });
@@ -360,7 +361,8 @@ for (const [backupAt, history] of [
       delete run.startSequence;
       for (const mark of marks) delete mark.killed;
     }
-    if (history === 'lost') on.notes.length = 0;
+    if (isHistoryLost) on.notes.length = 0;
+    on.advance(waitMs);
     restores[backupAt]!();
     on.advance(4 * SETTLE_MS);
     assert.equal(on.launched.sort().join(), 'next.0,next.0,next.0,work.0,work.0');

@@ -39,7 +39,7 @@ import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
 import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
 import { type Attempt, attemptsIn } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, isChangedSince } from './findings.js';
-import { noteIfOvertaken, runningSince, startAfterWait, takeLatestStart } from './followers.js';
+import { noteIfOvertaken, noteOvertakenTasks, runningSince, startAfterWait, takeLatestStart } from './followers.js';
 import { withKilledTasks } from './former-marks.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { inferStop, isStoppedSince, prepareLaunch, replayAttempts, replayNote } from './replay.js';
@@ -215,6 +215,7 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const hasAdopted = adoptTasks(state, findings, job, effects);
   if (repeated !== undefined) noteIfOvertaken(state, findings, job, repeated);
   else if (hasAdopted && since < Infinity) noteIfOvertaken(state, findings, job, since);
+  if (from === undefined) noteOvertakenTasks(state, findings, job);
 
   const isNoted = note?.run.sequence === runOrderOf(state, job.stored) && note.changedSequence >= changed;
   if (isNoted && !evidence.isReplayed) {

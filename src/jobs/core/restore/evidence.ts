@@ -45,6 +45,8 @@ export interface Evidence {
   removal: { readonly sequence: number; readonly isDeleted: boolean } | null;
   /** The latest start that its job, a follower, has caught up with (followers.ts); 0: none. */
   takenStart: number;
+  /** If that start is unknown: the last launch that the follower has taken for former results; 0: none. */
+  lastOvertaken: number;
   /** Its job has repeated the calls in `note` and `marks`. */
   isReplayed: boolean;
   /** A job has taken this evidence, so it must not return after its removal. */
@@ -71,6 +73,7 @@ export function evidenceFor({ evidence }: AllEvidence, name: string): Evidence {
       marks: [],
       removal: null,
       takenStart: 0,
+      lastOvertaken: 0,
       isReplayed: false,
       isTaken: false,
     });

@@ -105,7 +105,17 @@ export function runningSince(
  */
 export function guessStart(state: ControllerState, findings: Findings, job: Job, attempts: readonly Attempt[]): number {
   const from = newResultsFrom(state, findings, job);
+  const { lastOvertaken } = evidenceFor(findings, job.stored.spec.name);
+  // A follower that has started afresh since its last catch-up must not take the same tasks again.
+  if (lastOvertaken > 0 && lastLaunchOf(state, job) !== lastOvertaken) return Math.max(from, lastOvertaken + 1);
+
   return runningSince(state, findings, job, attempts) < from ? 0 : from;
+}
+
+/** Call it when a follower without a known start has taken its tasks. */
+export function noteOvertakenTasks(state: ControllerState, findings: Findings, job: Job): void {
+  const evidence = evidenceFor(findings, job.stored.spec.name);
+  if (hasNews(job)) evidence.lastOvertaken = Math.max(evidence.lastOvertaken, lastLaunchOf(state, job));
 }
 
 /** The latest start that has led to a launch; 0 if no source has one, as with tasks of releases until 0.7.0. */
