@@ -341,7 +341,7 @@ for (const [what, { backupAt, isHistoryLost = false, waitMs = 0 }] of Object.ent
   'before the requeue': { backupAt: 2 },
   'before that result, and no history': { backupAt: 1, isHistoryLost: true },
   'before the requeue, and no history': { backupAt: 2, isHistoryLost: true },
-  'after the requeue, if its task ends during the restore': { backupAt: 3, waitMs: 22_000 },
+  'before the requeue, if its task ends during the restore': { backupAt: 2, waitMs: 22_000 },
 })) {
   test(`a follower that 0.7.0 has requeued after a new result runs again, with a backup ${what}`, () => {
     const on = cluster();
